@@ -94,17 +94,18 @@ pub use git_quorum_repository::{
     hint::Hint,
     repo::{Environment, Repo},
 };
-pub use git_quorum_team::changes::agenda::next::{Agenda, Task, TaskKind, next};
+pub use git_quorum_team::changes::agenda::next::{Agenda, next};
+pub use git_quorum_team::changes::agenda::task::{Task, TaskKind};
 pub use git_quorum_team::changes::landing::land::{LandAnswer, land};
 pub use git_quorum_team::changes::proposing::propose::{Propose, Proposed, Target, propose};
 pub use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 pub use git_quorum_team::changes::reviewing::review::review;
 pub use git_quorum_team::changes::reviewing::review_request::ReviewRequest;
+pub use git_quorum_team::changes::standing::blocker::Blocker;
 pub use git_quorum_team::changes::standing::proposal::ProposalView;
-pub use git_quorum_team::changes::standing::status::{
-    Duty, ProposalState, StackStatus, Status, Turn,
-};
-pub use git_quorum_team::changes::versions::blocker::Blocker;
+pub use git_quorum_team::changes::standing::status::{ProposalState, StackStatus, Status};
+pub use git_quorum_team::changes::standing::turn::{Duty, Turn};
+pub use git_quorum_team::changes::standing::value::{Rejection, Standing};
 pub use git_quorum_team::evidence::explanation::model::Why;
 pub use git_quorum_team::evidence::json::verify::Verified;
 pub use git_quorum_team::evidence::json::why::{WhyView, why};

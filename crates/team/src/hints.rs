@@ -84,6 +84,9 @@ pub(crate) fn ask_owner(id: EntryId) -> Hint {
     ))
 }
 
+/// The command that starts the watchers of a clone.
+pub(crate) const START_WATCHER: &str = "git quorum team watch --background";
+
 pub fn land(id: Option<EntryId>) -> Hint {
     match id {
         Some(id) => Hint::command(format!("git quorum land {}", id.short())),

@@ -21,6 +21,7 @@ use crate::changes::standing::dormant::Dormant;
 use crate::changes::standing::lists::{lost_changes, lost_here, open_below_stacks};
 use crate::changes::standing::lost::{LostProposal, explain_lost, notes_on_setback};
 use crate::changes::standing::origins::Origins;
+use crate::changes::standing::pending::note_on_stopped_watchers;
 use crate::changes::standing::private_stack::stacks;
 use crate::changes::standing::proposal::{ProposalState, ProposalView};
 use crate::changes::versions::inherited::is_inheritance;
@@ -199,7 +200,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     proposals.more += stacks.more;
     let mut stacked = stacks.shown;
     stacked.retain(|it| !mine || !origins.is_elsewhere(it.id));
-    let next = if proposals.shown.iter().any(|it| should_land(session, it)) {
+    let next = if proposals.shown.iter().any(should_land) {
         Some(ChangeStep::Land(None))
     } else {
         let own = stacked
@@ -210,7 +211,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         match lost.shown.first() {
             Some(first) => {
                 let view = session.view(first.change_id)?;
-                Some(match view.status.needs_person {
+                Some(match view.status.standing.needs_person() {
                     Some(_) => ChangeStep::Other(hints::ask_owner(view.change_id)),
                     None => for_own_branch(session, first.next(), &view, author.as_ref()),
                 })
@@ -218,6 +219,8 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
             None => stuck.map(|it| it.step.clone()),
         }
     };
+    let stopped_watchers =
+        note_on_stopped_watchers(session, proposals.shown.iter().chain(&stacked));
     let warnings = charter_warnings(electorate);
     let domains = electorate.domains().into_iter();
     let view = Overview {
@@ -249,7 +252,8 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     };
     let answer = session
         .daily_answer(view, next.map(|it| it.hint()))
-        .notes(session.notes_on_watchers());
+        .notes(session.notes_on_watchers())
+        .notes(stopped_watchers);
     Ok(answer.notes(warnings.into_iter().map(Note::Charter)))
 }
 
@@ -263,6 +267,7 @@ pub(crate) fn proposal_status(
     let report = session.report(id)?;
     let next = next_step(session, &proposal, session.member()?.as_ref());
     let notes = notes_on_setback(session, &proposal)?;
+    let stopped_watchers = note_on_stopped_watchers(session, [&proposal]);
     let view = ProposalStatus {
         id,
         change_id: proposal.change_id,
@@ -276,7 +281,9 @@ pub(crate) fn proposal_status(
     let answer = session
         .daily_answer(view, next.map(|it| it.hint()))
         .notes(notes);
-    Ok(answer.notes(session.notes_on_watchers()))
+    Ok(answer
+        .notes(session.notes_on_watchers())
+        .notes(stopped_watchers))
 }
 
 /// Reads how far the change with these digits is. It may be stacked.

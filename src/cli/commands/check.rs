@@ -25,7 +25,7 @@ use git_quorum_team::changes::reviewing::check::{
 };
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::changes::reviewing::review::note_on_renewal;
-use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::file::digest_and_size;
 use git_quorum_team::runtime::jobs::ci::{CiRun, RunResult, ScratchBranches};
 use git_quorum_team::runtime::jobs::reruns::Candidate;
@@ -418,7 +418,7 @@ fn launcher(
 fn failure(answer: &ProposalAnswer, name: &MemberName) -> String {
     let consequence = match condition_of(answer, name) {
         Some(condition) if condition.satisfied => ", but another member reported that it passed",
-        Some(_) if answer.proposal.status.blocker != Some(Blocker::FailedCheck) => {
+        Some(_) if answer.proposal.status.blocker() != Some(Blocker::FailedCheck) => {
             ", and another member runs it once more"
         }
         Some(_) => ", and the proposal cannot be accepted without it",

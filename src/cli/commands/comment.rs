@@ -11,7 +11,7 @@ use git_quorum_team::changes::reviewing::comment::comment;
 use git_quorum_team::changes::reviewing::remark_check::{CheckedRemark, check_remarks};
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
 use git_quorum_team::changes::reviewing::review_request::ReviewRequest;
-use git_quorum_team::changes::standing::status::Duty;
+use git_quorum_team::changes::standing::turn::Duty;
 use git_quorum_team::{Writer, hints};
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -20,6 +20,7 @@ use crate::cli::panel_health::WithPanel;
 use crate::cli::reply::{reply, warn_of_debug_build, with_hint};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, confining, panel, presentation, shell};
+use git_quorum_team::changes::standing::pending::note_on_stopped_watchers;
 
 /// Test that the hooks refuse what they should.
 ///
@@ -108,6 +109,9 @@ pub(crate) fn run(args: DoctorArgs) -> CommandResult {
             diagnosis.findings.extend(server.findings);
         }
         notes.extend(session.notes_on_watchers());
+        // A damaged clone may have no list of changes, and the diagnosis says why.
+        let open = session.open_without_rivals().unwrap_or_default();
+        notes.extend(note_on_stopped_watchers(&session, &open));
         if let Ok((_, charter)) = session.charter() {
             notes.extend(note_on_owner_keys(charter, &shell::context()));
             if panel.is_none() && setting != Setting::PanelElsewhere {

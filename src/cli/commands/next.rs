@@ -13,8 +13,9 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::agenda::feedback::Feedback;
 use git_quorum_team::changes::agenda::next::{
-    Agenda, TASKS_SHOWN, Task, TaskKind, next, outvotable_among, start_of,
+    Agenda, TASKS_SHOWN, next, outvotable_among, start_of,
 };
+use git_quorum_team::changes::agenda::task::{Task, TaskKind};
 use git_quorum_team::changes::attention::needs_in_ledger;
 use git_quorum_team::changes::discussion::charter_difference::charter_difference;
 use git_quorum_team::changes::forge::branches::{ForgeBranchView, forge_branches};
@@ -272,11 +273,12 @@ impl Listed {
             Some(panel) => panel.needs(session, &open)?,
             None => needs_in_ledger(session, &open)?,
         });
-        if self.member == *owner {
-            self.tasks = Bounded::first(Vec::new(), 0);
+        let member = &self.member;
+        let is_covered = |listed: &ListedTask| listed.task.is_covered_by(&needs, session, member);
+        self.tasks.shown.retain(|listed| !is_covered(listed));
+        if *member == *owner && self.tasks.shown.is_empty() {
+            self.tasks.more = 0;
         }
-        let tasks = &mut self.tasks.shown;
-        tasks.retain(|listed| !needs.iter().any(|need| listed.task.is_covered_by(need)));
         let listed = needs.into_iter().map(ListedNeed::from);
         self.for_owner = Some(Bounded::first(listed.collect(), limit));
         Ok(())
@@ -610,6 +612,7 @@ fn summary_with(listed: &ListedTask, longest_reason: usize, mut title: String) -
         author = format!("branch {} ({author})", quote::line(branch));
     }
     let what = match task.kind {
+        TaskKind::Unblock => format!("unblock {title}"),
         TaskKind::Review => format!("review {title} by {author}"),
         TaskKind::Check => format!("check {title}"),
         TaskKind::Answer => format!("answer {title}"),
@@ -633,7 +636,7 @@ fn summary_with(listed: &ListedTask, longest_reason: usize, mut title: String) -
 }
 
 fn reason_text(task: &Task, longest: usize) -> String {
-    if task.kind == TaskKind::ProposeAgain {
+    if matches!(task.kind, TaskKind::ProposeAgain | TaskKind::Unblock) {
         // This reason quotes what it cites. The file and the line of a conflict come last.
         return start_with_quotations(&task.reason, longest.max(CONFLICT_CHARS));
     }

@@ -6,8 +6,9 @@ use git_quorum_repository::wording::describe_approvals;
 use git_quorum_team::approver::{approvers, only_proposes};
 use git_quorum_team::changes::agenda::next::{TASKS_SHOWN, next, outvotable_among};
 use git_quorum_team::changes::forge::branches::{ForgeBranchView, forge_branches};
+use git_quorum_team::changes::standing::value::Stage;
 use git_quorum_team::setup::install::configured_remote;
-use git_quorum_team::{Answer, Bounded, Session, hints};
+use git_quorum_team::{Answer, Bounded, Code, Exit, Session, hints};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -128,7 +129,7 @@ pub(crate) fn run(args: PrimeArgs) -> CommandResult {
         Some(member) if only_proposes(charter, member) => {
             // The tasks of this member may be those of other agents, on other branches.
             agenda = None;
-            (AUTHOR_GUIDE.to_owned(), None)
+            (AUTHOR_GUIDE.replace("{STATUSES}\n", &statuses()), None)
         }
         Some(member) if approvers(charter).contains(&member) => (APPROVER_GUIDE.to_owned(), None),
         Some(member) if charter.votes(member) && !charter.may_approve(member) => {
@@ -163,6 +164,27 @@ pub(crate) fn run(args: PrimeArgs) -> CommandResult {
     };
     let notes = session.daily_notes(primer.member.as_ref());
     reply(Answer::yes(primer).next(step).notes(notes), text, never)
+}
+
+/// Lists the exit statuses of `propose --wait`, a line for each piece of advice.
+fn statuses() -> String {
+    let mut lines = Vec::new();
+    for stage in Stage::ALL {
+        let exit = stage.code().map_or(Exit::Done, Code::exit);
+        let advice = match stage {
+            Stage::Landed => "landed: done",
+            Stage::Outdated => "conflict: resolve it, run again",
+            // A closing is an objection too, and so the last line has the last word.
+            Stage::Objection | Stage::FailedCheck | Stage::Ended => {
+                "objection or failed tests: fix it, commit, run again"
+            }
+            Stage::Pending => "pending: answer any comment, run again; do not merge",
+            Stage::NeedsPerson => "needs a person: stop, tell your user",
+        };
+        lines.push(format!("  status {}, {advice}\n", exit.number()));
+    }
+    lines.dedup();
+    lines.concat()
 }
 
 /// Returns the guide, with what this charter gives.

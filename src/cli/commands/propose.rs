@@ -8,7 +8,6 @@ use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::agenda::progress::Stage;
 use git_quorum_team::changes::planning::branch_change::{Head, pin_target, stopped_halfway};
 use git_quorum_team::changes::planning::proposal_step::waits_for_others;
 use git_quorum_team::changes::proposing::owners_override::OwnersOverride;
@@ -17,10 +16,11 @@ use git_quorum_team::changes::proposing::propose::{Propose, Proposed, Target, su
 use git_quorum_team::changes::proposing::propose_branch::{
     NewCommits, plan_branch, propose_branch,
 };
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::origins::Origins;
 use git_quorum_team::changes::standing::pending::record_owed;
 use git_quorum_team::changes::standing::proposal::ProposalView;
-use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::changes::standing::value::Stage;
 use git_quorum_team::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
@@ -399,7 +399,7 @@ fn run_and_wait(
 }
 
 fn advice_on_waiting(change: &ProposalView) -> &'static str {
-    match change.status.blocker {
+    match change.status.blocker() {
         Some(Blocker::Reviews) => {
             "If nothing happens, ask the members to review it (`git quorum review`)."
         }

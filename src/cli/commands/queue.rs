@@ -5,8 +5,8 @@ use git_quorum_repository::quote;
 use git_quorum_repository::wording::and_more;
 use git_quorum_team::SHOWN;
 use git_quorum_team::changes::landing::queue::{Conflict, Queue, QueuedChange, queue};
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::proposal::ProposalView;
-use git_quorum_team::changes::versions::blocker::Blocker;
 
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
@@ -88,7 +88,7 @@ fn change_text(change: &QueuedChange) -> Text {
 }
 
 fn proposal_text(proposal: &ProposalView) -> Text {
-    let waits_for = match proposal.status.blocker {
+    let waits_for = match proposal.status.blocker() {
         Some(Blocker::Landing) => "decided: `git quorum land` moves the ref".to_owned(),
         Some(Blocker::Votes) => "members vote on it".to_owned(),
         Some(Blocker::Queue) => format!(

@@ -6,7 +6,7 @@ use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::BackgroundWatcher;
 use git_quorum_team::runtime::jobs::{checks_directory, places_of_checks};
 use git_quorum_team::session::agreed_ledger::confirm_removal_of_hooks;
-use git_quorum_team::session::speaker::team_author;
+use git_quorum_team::session::settings::team_author;
 use git_quorum_team::setup::install::{Uninstall, uninstall};
 use git_quorum_team::setup::team::{Consent, check_has_no_watcher, leave};
 use git_quorum_team::{Answer, Result, instructions};

@@ -147,7 +147,7 @@ fn not_decided(waited: &Waited) -> String {
         }
         return format!("Proposal {id} cannot land{objection}. It {obstacle}.");
     }
-    if proposal.status.needs_person.is_some() {
+    if proposal.status.standing.needs_person().is_some() {
         return format!("Proposal {id} needs the owner{objection}.");
     }
     if proposal.is_under_way()

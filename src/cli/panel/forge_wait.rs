@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 use git_quorum_panel::service::forge::{Delivery, MirrorState};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::changes::agenda::progress::{Progress, Stage};
+use git_quorum_team::changes::agenda::progress::Progress;
+use git_quorum_team::changes::standing::value::Stage;
 
 use super::home::health_of;
 use crate::cli::style::Text;

@@ -12,11 +12,12 @@ use git_quorum_panel::start;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::changes::agenda::progress::{Progress, Stage};
+use git_quorum_team::changes::agenda::progress::Progress;
 use git_quorum_team::changes::attention::Need;
 use git_quorum_team::changes::forge::roster::MachineRoster;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::proposal::ProposalView;
-use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::changes::standing::value::Stage;
 use git_quorum_team::{Note, Result, Session};
 use serde_json::Value;
 
@@ -153,7 +154,7 @@ impl Panel for PanelHealth {
     fn work_on(&self, change: &ProposalView) -> Option<String> {
         // The panel's other jobs do not delay a change that waits for the forge.
         let status = &change.status;
-        let has_turn = status.request.is_none() || status.blocker == Some(Blocker::Reviews);
+        let has_turn = status.request.is_none() || status.blocker() == Some(Blocker::Reviews);
         if !has_turn && self.state == PanelState::Running {
             return None;
         }

@@ -10,13 +10,12 @@ use git_quorum_team::{Result, Session, Writer, check_may_judge};
 
 use super::finished::{Finished, with_drafts};
 use super::reviewer::Reviewer;
-use crate::cli::commands::review::text_of;
 use crate::cli::notes::{add_new, describe};
 use crate::cli::output::{note_if_possible, print_line};
 use crate::cli::remark_args::place_lines;
 use crate::cli::style::{Role, Text};
 use crate::cli::web::{Choice, Desk, Edit, Handover, Outcome};
-use crate::cli::{Failure, error_hints, terminal};
+use crate::cli::{Failure, error_hints, terminal, texts};
 
 /// Fails only if the terminal is gone. After any other failure she can try again from the page.
 pub(crate) fn confirm_and_sign(
@@ -147,7 +146,7 @@ fn sign(session: Session, reviewer: &Reviewer, desk: &Desk, all: &[Finished]) ->
         desk.drafts
             .apply(finished.draft.edits.iter().map(Edit::deletion))?;
         outcome.signed.push(change);
-        lines.push(text_of(&answer.view));
+        lines.push(texts::proposal::lines(&answer.view.proposal));
         add_new(&mut notes, answer.notes);
         if finished.choice == Choice::Approve {
             notes.extend(session.note_on_machine(&reviewer.member, answer.view.id));

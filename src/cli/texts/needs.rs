@@ -84,6 +84,7 @@ pub(crate) fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
         NeedKind::Approve => (Role::Pending, format!("approve {quoted}")),
         NeedKind::Override => (Role::Pending, format!("judge {quoted}")),
         NeedKind::Waive => (Role::Pending, format!("waive a check of {quoted}")),
+        NeedKind::Unblock => (Role::Pending, format!("unblock {quoted}")),
         NeedKind::Mirror => (Role::Pending, format!("the mirror to {title} is stuck")),
         NeedKind::Merge => (Role::Plain, format!("look at {quoted}")),
         NeedKind::Replaced => (Role::Plain, format!("the design decision on {title}")),
@@ -93,7 +94,7 @@ pub(crate) fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
         NeedKind::LoneObjector => (Role::Plain, format!("{title} objects alone")),
         NeedKind::Paused => (Role::Plain, format!("{title} is paused")),
     };
-    let reason = quote::line(&need.reason);
+    let reason = quote::continued(&need.reason);
     let details = Untrusted(&need.details.join("\n")).barred();
     let mut text = Text::of(role, what).with(Role::Plain, format!(": {reason}{details}"));
     if let Some(request) = &need.request {

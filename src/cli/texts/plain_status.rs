@@ -3,8 +3,9 @@
 use git_quorum_core::charter::RefName;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::changes::agenda::progress::{Progress, Stage};
+use git_quorum_team::changes::agenda::progress::Progress;
 use git_quorum_team::changes::standing::origins::Origins;
+use git_quorum_team::changes::standing::value::Stage;
 use git_quorum_team::design::{Design, is_design_decision};
 use git_quorum_team::overview::Overview;
 use git_quorum_team::{Result, Session};
@@ -104,7 +105,7 @@ fn state(progress: &Progress) -> String {
         Stage::Objection => format!("rejected by {who}; it waits for its author"),
         Stage::FailedCheck => format!("the check {who} fails; it waits for its author"),
         Stage::NeedsPerson => {
-            let reason = quote::line(progress.reason.as_deref().unwrap_or_default());
+            let reason = quote::continued(progress.reason.as_deref().unwrap_or_default());
             format!("it waits for the owner: {reason}")
         }
         Stage::Outdated => "its author must propose it again".to_owned(),

@@ -7,13 +7,14 @@ use git_quorum_core::consensus::ConditionKind;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::with_and;
-use git_quorum_team::changes::agenda::progress::{Complaint, Progress, Stage};
+use git_quorum_team::changes::agenda::progress::{Complaint, Progress};
 use git_quorum_team::changes::checks::test_result::{TestResult, TestedAs};
 use git_quorum_team::changes::discussion::findings::Finding;
 use git_quorum_team::changes::forge::request::RequestView;
 use git_quorum_team::changes::messages::relayed::Relayed;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::proposal::ProposalView;
-use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::changes::standing::value::Stage;
 use git_quorum_team::runtime::propose_wait::Awaited;
 
 use crate::cli::feedback;
@@ -47,7 +48,7 @@ pub(crate) fn awaited(awaited: &Awaited, panel: Option<&dyn Panel>, delivery: Ve
     }
     lines.extend(feedback::lines(&awaited.feedback));
     if let Some(outage) = &awaited.outage {
-        lines.push(format!("syncs fail: {}", quote::line(&outage.reason)).into());
+        lines.push(format!("syncs fail: {}", quote::continued(&outage.reason)).into());
     }
     let paths = &awaited.uncommitted.shown;
     if !paths.is_empty() {
@@ -110,7 +111,7 @@ pub(crate) fn summary(progress: &Progress, panel: Option<&dyn Panel>) -> String 
     }
     match progress.stage {
         Stage::Landed => {}
-        _ if progress.proposal.status.closed_by.is_some() => {
+        _ if progress.proposal.status.standing.closed_by().is_some() => {
             let closed = progress.proposal.change_id.short();
             lines.push(format!("{closed} is not wanted, so it is withdrawn"));
         }
@@ -137,9 +138,11 @@ pub(crate) fn summary(progress: &Progress, panel: Option<&dyn Panel>) -> String 
                 None => work.unwrap_or_else(|| pending(view)),
             };
             lines.push(format!("{id} is pending: {why}"));
+            let impediments = super::proposal::impediments(view);
+            lines.extend(impediments.iter().map(|words| format!("it also {words}")));
         }
         Stage::NeedsPerson => {
-            let why = quote::line(progress.reason.as_deref().unwrap_or_default());
+            let why = quote::continued(progress.reason.as_deref().unwrap_or_default());
             let whom = if progress.awaits_own_review() {
                 "your review"
             } else {
@@ -259,7 +262,7 @@ fn pending(view: &ProposalView) -> String {
     if let Some(words) = super::request::pending(view) {
         return format!("it {words}");
     }
-    let waits = match view.status.blocker {
+    let waits = match view.status.blocker() {
         Some(Blocker::Checks) => "it waits for its checks".to_owned(),
         Some(Blocker::Queue | Blocker::Batch) if view.status.conflict_ahead.is_none() => {
             "it is approved, and waits for its turn".to_owned()
@@ -273,7 +276,7 @@ fn pending(view: &ProposalView) -> String {
         _ => format!("it {}", super::proposal::needs(view)),
     };
     match &view.status.no_result {
-        Some(notice) => format!("{waits}; {}", quote::line(notice)),
+        Some(notice) => format!("{waits}; {}", quote::continued(notice)),
         None => waits,
     }
 }

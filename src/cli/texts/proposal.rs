@@ -1,5 +1,6 @@
 //! Proposals for people, in a line or two each.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 
 use git_quorum_core::charter::MemberName;
@@ -11,9 +12,10 @@ use git_quorum_team::changes::checks::failures::FailedCheck;
 use git_quorum_team::changes::discussion::objection::ObjectionView;
 use git_quorum_team::changes::messages::relayed::Relayed;
 use git_quorum_team::changes::planning::needed_rebase::needed_rebase;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::lost::LostProposal;
 use git_quorum_team::changes::standing::proposal::{ForcedMove, ProposalState, ProposalView};
-use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::changes::standing::turn::Actor;
 use git_quorum_team::{Bounded, Result, Session, hints};
 
 use crate::cli::style::{Role, Text};
@@ -143,9 +145,22 @@ pub(crate) fn lines_with(proposal: &ProposalView, end: &str) -> Text {
         text.push_str(&objection_line(objection));
     }
     if let Some(notice) = &status.no_result {
-        text.push_str(&format!("\n    {}", quote::line(notice)));
+        text.push_str(&format!("\n    {}", quote::continued(notice)));
+    }
+    for words in impediments(proposal) {
+        text.push_str(&format!("\n    {words}"));
     }
     text
+}
+
+/// Says who must step in and why, in a line for each cause.
+pub(crate) fn impediments(proposal: &ProposalView) -> Vec<String> {
+    let mut people: BTreeMap<String, Vec<_>> = BTreeMap::new();
+    for (member, impediment) in proposal.status.impediments() {
+        people.entry(impediment.reason()).or_default().push(member);
+    }
+    let lines = people.into_iter();
+    Vec::from_iter(lines.map(|(why, members)| format!("needs {}: {why}", with_or(members))))
 }
 
 /// Who objects and why, and what else than a new review by that member ends the objection.
@@ -183,8 +198,8 @@ pub(crate) fn objection_line(objection: &ObjectionView) -> String {
 
 /// The id and the state of a proposal, as the start of a line.
 pub(crate) fn heading(proposal: &ProposalView) -> Text {
-    let state = match (proposal.state, proposal.status.blocker) {
-        _ if proposal.status.closed_by.is_some() => "closed",
+    let state = match (proposal.state, proposal.status.blocker()) {
+        _ if proposal.status.standing.closed_by().is_some() => "closed",
         (ProposalState::Superseded, Some(Blocker::Conflict)) => "conflicts",
         (_, Some(Blocker::Conflict)) if proposal.status.is_for_forge => "conflicts",
         (_, Some(Blocker::Merge)) => "cleared",
@@ -193,7 +208,7 @@ pub(crate) fn heading(proposal: &ProposalView) -> Text {
             ProposalState::Queued,
             Some(Blocker::FailedCheck | Blocker::Objection | Blocker::Person),
         ) => "open",
-        (ProposalState::Stale, _) if proposal.status.is_closed => "closed",
+        (ProposalState::Stale, _) if proposal.status.has_lost_author => "closed",
         (ProposalState::Withdrawn, _) if proposal.status.replaced_by.is_some() => "replaced",
         (state, _) => state.as_str(),
     };
@@ -213,10 +228,10 @@ pub(crate) fn waits_for(proposal: &ProposalView) -> Option<String> {
     if let Some(new) = status.replaced_by {
         return Some(format!("replaced by {}", new.short()));
     }
-    if let Some(member) = &status.closed_by {
-        return Some(format!("closed by {member}; its author withdraws it"));
+    if let Some(member) = status.standing.closed_by() {
+        return Some(format!("closed by {member}"));
     }
-    if let Some(why) = &status.needs_person {
+    if let Some(why) = status.standing.needs_person() {
         return Some(format!("needs the owner ({})", Untrusted(why).quoted()));
     }
     if let Some(words) =
@@ -224,14 +239,14 @@ pub(crate) fn waits_for(proposal: &ProposalView) -> Option<String> {
     {
         return Some(words);
     }
-    if status.is_closed {
+    if status.has_lost_author {
         return Some("its author is no longer a member".to_owned());
     }
     if status.waits_for_author() {
         if let Some(conflict) = &status.lost_to {
             return Some(format!("{}; waits for its author", conflict.words()));
         }
-        let why = match status.blocker? {
+        let why = match status.blocker()? {
             Blocker::Conflict => "conflicts with a change that went first, and ",
             Blocker::FailedCheck => "a check cannot pass, so it ",
             Blocker::MissingAnswer => "must cite an answer, and ",
@@ -240,7 +255,7 @@ pub(crate) fn waits_for(proposal: &ProposalView) -> Option<String> {
         };
         return Some(format!("{why}waits for its author"));
     }
-    if status.blocker == Some(Blocker::CannotLand) {
+    if status.blocker() == Some(Blocker::CannotLand) {
         return Some("cannot land".to_owned());
     }
     if proposal.missing.is_empty() {
@@ -257,7 +272,18 @@ pub(crate) fn waits_for(proposal: &ProposalView) -> Option<String> {
 /// Says what a proposal lacks and who can give it, as in "needs 1 more approval, from a or b".
 pub(crate) fn needs(proposal: &ProposalView) -> String {
     let missing = &proposal.missing;
-    match proposal.status.lacks.0 {
+    let status = &proposal.status;
+    let testers = status
+        .turns
+        .iter()
+        .filter(|turn| turn.actor == Actor::Watcher);
+    let testers = BTreeSet::from_iter(testers.map(|turn| &turn.member));
+    match status.lacks.0 {
+        _ if !status.held_reviews.is_empty() && !testers.is_empty() => format!(
+            "waits for the watcher of {} to run its checks, and then for {}",
+            with_or(testers),
+            with_or(&status.held_reviews)
+        ),
         Need::Approvals => needs_approvals(proposal),
         Need::Checks if is_reported_by_hand(proposal) => {
             format!("needs a check, from {}", with_or(missing))
@@ -445,7 +471,7 @@ fn lost_line(lost: &LostProposal, view: &ProposalView, refers_to_next: bool) -> 
     }
     let against = with_commas(&lost.rejections);
     let mut reasons = Vec::new();
-    if !against.is_empty() && !view.status.is_closed {
+    if !against.is_empty() && !view.status.has_lost_author {
         reasons.push(format!("was rejected by {against} ({reason})"));
     } else if !lost.reason.is_empty() {
         reasons.push(format!("cannot be decided ({reason})"));

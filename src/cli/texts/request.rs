@@ -4,8 +4,8 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{counted, with_and};
 use git_quorum_team::changes::forge::branches::ForgeBranchView;
 use git_quorum_team::changes::forge::request::RequestView;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::proposal::ProposalView;
-use git_quorum_team::changes::versions::blocker::Blocker;
 use git_quorum_team::runtime::events::{Event, EventKind};
 
 use crate::cli::style::{Role, Text};
@@ -24,7 +24,7 @@ pub(crate) fn waits_for(view: &ProposalView) -> Option<String> {
     if !view.status.is_for_forge {
         return None;
     }
-    let words = match view.status.blocker? {
+    let words = match view.status.blocker()? {
         Blocker::Request => "waits for the panel to open its pull request",
         Blocker::Votes if view.missing.is_empty() => "waits for the voters to clear its head",
         Blocker::Merge => "waits for the forge to merge it",
@@ -43,7 +43,7 @@ pub(crate) fn waits_for(view: &ProposalView) -> Option<String> {
 /// The same as [`waits_for`] for an author who follows the change. An objection then has other
 /// words, and the checks are named.
 pub(crate) fn pending(view: &ProposalView) -> Option<String> {
-    match view.status.blocker? {
+    match view.status.blocker()? {
         Blocker::Objection => None,
         Blocker::Checks if view.status.request.is_some() => {
             let open = view.conditions.iter().filter(|it| !it.satisfied);

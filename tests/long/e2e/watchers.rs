@@ -99,7 +99,8 @@ fn a_watcher_that_does_not_land_says_when_it_can_read_events_again() {
 #[test]
 fn commands_say_that_no_watcher_runs_and_which_test_is_running() {
     let [app, alice, bob] = team(&["--check", "sleep 600"]);
-    let missing = "no watcher runs for alice";
+    // An author does not test her own change, so only the watcher of bob has the turn.
+    let missing = "no watcher runs for bob";
     let proposal = alice.propose("one");
     assert!(!alice.run(&["status"]).err.contains(missing));
     bob.approve(&proposal);

@@ -7,6 +7,7 @@ Usage: recipe.py DIRECTORY
 Works in /srv/solo, which must not exist. So run it in a container. Needs Landlock.
 """
 
+import functools
 import json
 import os
 import pathlib
@@ -50,7 +51,7 @@ def write_draft(change: str) -> None:
     while not (address := re.search(r"(http://127[^/]+/[^/\s]+)\S*\s", shown)):
         shown += os.read(terminal, 4096).decode()
     remark = {"file": "open", "lines": {"first": 1, "last": 1}, "source": "open"}
-    contents = [
+    contents: list[dict[str, object]] = [
         {"kind": "verdict", "choice": "approve"},
         {"kind": "summary", "words": "It reads well."},
         {"kind": "remark", "words": "A good name.", **remark},
@@ -75,7 +76,7 @@ def record() -> None:
 
     for name in ("rejected", "closed", "broken", "open"):
         changes[name] = propose(worktree(name), name)
-        wait_for(lambda name=name: has_result(changes[name]))
+        wait_for(functools.partial(has_result, changes[name]))
     changes["stacked"] = propose(ROOT / "open", "stacked")
     remark = "--remark=rejected:1: Say more."
     quorum("reject", changes["rejected"], "-m", "It is too short.", remark, *AS_ANN)

@@ -8,9 +8,10 @@ use git_quorum_repository::repo::{
     Keeper, PANEL_KEY, REMOTE_KEY, Repo, lfs_address, remove_all, service_key,
 };
 use git_quorum_team::error::path_setting;
-use git_quorum_team::session::identity::{OWNER_KEY_SETTING, OWNER_SETTING, SIGN_STATE_KEY};
-use git_quorum_team::session::service::{AUTHORS, follow_landing};
-use git_quorum_team::session::{MEMBER_KEY, pinned_ledger};
+use git_quorum_team::session::identity::{OWNER_KEY_SETTING, SIGN_STATE_KEY};
+use git_quorum_team::session::pinned_ledger;
+use git_quorum_team::session::service::follow_landing;
+use git_quorum_team::session::settings::{AUTHORS, MEMBER_KEY, OWNER_SETTING};
 use git_quorum_team::setup::install::{Install, Uninstall, install, note_on_jj, uninstall};
 use git_quorum_team::setup::switch_ledger::{Succeed, succeed};
 use git_quorum_team::{Error, Note, Result, parse_name};

@@ -3,7 +3,8 @@
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{Keeper, PANEL_KEY, Repo};
 use git_quorum_team::hints;
-use git_quorum_team::session::{Session, configured_member, pinned_ledger};
+use git_quorum_team::session::settings::configured_member;
+use git_quorum_team::session::{Session, pinned_ledger};
 use git_quorum_team::{Code, Error, Result, parse_name};
 
 use super::detect::forge_remote;

@@ -8,7 +8,7 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_gate::clone::POLL_HEADER;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::changes::proposing::propose::{Propose, propose};
-use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::instructions::{self, Guidance};
 use git_quorum_team::session::Session;
 use git_quorum_team::session::project::{LEDGER_FILE, Naming, WAYS_IN};
@@ -222,7 +222,7 @@ fn await_landing(site: &Site<'_>, guidance: Guidance<'_>, change: EntryId) -> Re
             return Ok(true);
         }
         let view = session.view(session.latest_version(change))?;
-        if view.status.blocker == Some(Blocker::FailedCheck) {
+        if view.status.blocker() == Some(Blocker::FailedCheck) {
             break;
         }
         std::thread::sleep(LANDING_POLL);

@@ -33,7 +33,7 @@ use super::unexplained::unexplained_moves;
 use super::violation::{Failure, ViolationKind};
 use crate::Result;
 use crate::session::refresh::Refresh;
-use crate::session::speaker::team_author;
+use crate::session::settings::team_author;
 use crate::session::{Session, usual_remote};
 
 /// What a command has checked.

@@ -7,11 +7,11 @@ use git_quorum_repository::hint::Hint;
 use super::inbox::identify;
 use super::inbox_memory::InboxMemory;
 use crate::approver::only_proposes;
-use crate::changes::agenda::next::{Task, TaskKind, describe_reviews};
+use crate::changes::agenda::next::describe_reviews;
+use crate::changes::agenda::task::{Task, TaskKind};
 use crate::changes::discussion::comments::comments_on;
 use crate::changes::standing::conflicts::reviews_behind_approved;
 use crate::session::Session;
-use crate::session::watch_mark::{Mark, is_watching};
 use crate::{Result, SeenTasks, hints};
 
 /// What a reviewer does next.
@@ -33,12 +33,11 @@ pub fn after_review(session: &Session, member: &MemberName) -> Result<Option<Aft
     let open = session.open_without_rivals()?;
     let tasks = session.agenda(member, &open)?.tasks.shown;
     let shown_before = InboxMemory::read(session, member)?.seen();
-    let has_watcher = is_watching(&session.repo, member, Mark::Exchanges);
     let behind = reviews_behind_approved(session, member, &open)?;
     let mut seen = SeenTasks::default();
     for mut task in tasks {
         let is_skipped = match identify(session, member, &task) {
-            None => has_watcher,
+            None => false,
             // These stay on the list after she has read them, because they need no reply. The wait
             // shows each of them once.
             Some(digest) if matches!(task.kind, TaskKind::Comment | TaskKind::Question) => {

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::moment::Moment;
 use crate::changes::standing::proposal::ProposalView;
-use crate::changes::standing::status::Duty;
+use crate::changes::standing::turn::Duty;
 
 /// What a change needs from members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
@@ -79,11 +79,11 @@ impl KnownWaits {
 
 fn awaited_by(change: &ProposalView) -> BTreeMap<AwaitedWork, BTreeSet<MemberName>> {
     let mut awaited = BTreeMap::<_, BTreeSet<_>>::new();
-    for turn in &change.status.turns {
+    for turn in change.status.turns.iter().filter(|turn| turn.is_task()) {
         let needs = match turn.duty {
             Duty::Review => AwaitedWork::Review,
             Duty::Revise | Duty::ProposeAgain => AwaitedWork::Revision,
-            Duty::Check { .. } | Duty::Vote | Duty::Renew => continue,
+            _ => continue,
         };
         awaited
             .entry(needs)

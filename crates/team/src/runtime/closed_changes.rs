@@ -9,7 +9,7 @@ use super::member_loop::CloneNode;
 use crate::approver::{is_approver, only_proposes};
 use crate::changes::discussion::closing::closed_changes;
 use crate::changes::reviewing::review::withdraw_closed;
-use crate::session::speaker::team_author;
+use crate::session::settings::team_author;
 use crate::{Result, WriteOptions};
 
 /// Withdraws the closed changes of the watcher's member, and those of the author that its clone implies.

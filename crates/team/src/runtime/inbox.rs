@@ -21,7 +21,8 @@ use super::waiting::following_new_key;
 use crate::answer::Answer;
 use crate::change_step::ChangeStep;
 use crate::changes::agenda::feedback::Feedback;
-use crate::changes::agenda::next::{Agenda, Task, TaskKind, describe_reviews, outvotable_among};
+use crate::changes::agenda::next::{Agenda, describe_reviews, outvotable_among};
+use crate::changes::agenda::task::{Task, TaskKind};
 use crate::changes::discussion::comments::last_review;
 use crate::changes::landing::queue_refresh::refresh_queue;
 use crate::changes::planning::proposal_step::should_land;
@@ -34,6 +35,7 @@ use crate::changes::standing::view::open_ids;
 use crate::changes::versions::stacks::waits_for_lower;
 use crate::error::Result;
 use crate::session::Session;
+use crate::session::speaker::people_here;
 use crate::{Bounded, Context, Identity, SeenTasks, WriteOptions, hints};
 
 /// The longest pause between two polls of the remote.
@@ -142,7 +144,8 @@ fn until_news(
     let mut memory = InboxMemory::read(&member.session, &name)?;
     let mut had_own = memory.track(&member.session, &open_at_start);
     let mut was_idle = open_at_start.is_empty() && !request.timeout.is_zero();
-    // Time alone can end the hold on a review.
+    // Time alone can end the hold on a review. And a watcher or an agent ends without a new entry.
+    let is_person = people_here(&member.session)?.contains(&name);
     let mut is_holding = false;
     member.run(|step| {
         if step.tick.is_skipped && !step.is_last && !is_holding {
@@ -157,7 +160,7 @@ fn until_news(
         step.member.plan.longest_pause = held.values().min().copied();
         let mut answer = new_tasks(&step, &name, &open, &held, request)?;
         let agenda = &answer.view.agenda;
-        is_holding = !held.is_empty() || !agenda.untested.is_empty();
+        is_holding = !held.is_empty() || (is_person && agenda.waiting > 0);
         memory.origins = Origins::of(session)?;
         let under_way = under_way(&open);
         let mut own = memory.own_changes(session, under_way.iter().copied());
@@ -182,7 +185,7 @@ fn until_news(
         let news = News {
             landed: landed_among(session, &ended)?,
             own_open,
-            is_landing_left: open.iter().any(|it| should_land(session, it)),
+            is_landing_left: open.iter().any(should_land),
             was_idle: was_idle && step.is_last,
         };
         let is_due = answer.view.state.still_due > 0 || !agenda.tasks.shown.is_empty();
@@ -238,10 +241,10 @@ fn new_tasks(
 
     let mut seen = SeenTasks::default();
     let mut tasks = Bounded::default();
-    let mut still_due = 0;
+    let mut still_due = usize::from(open.iter().any(should_land));
     for task in all.tasks.shown {
         match identify(session, member, &task) {
-            None => still_due += usize::from(task.kind == TaskKind::Land),
+            None => {}
             Some(digest) if request.since.contains(digest) => {
                 seen.insert(digest);
                 still_due += 1;
@@ -287,7 +290,7 @@ pub(super) fn identify(session: &Session, member: &MemberName, task: &Task) -> O
         TaskKind::Check if task.comment.is_some() => format!("check again for {}", task.comment?),
         TaskKind::Check => {
             let ChangeStep::Check { name, .. } = &task.step else {
-                return None;
+                return Some(Digest::of(format!("{} waive", task.change_id).as_bytes()));
             };
             let reports = tally
                 .versions(task.proposal)
@@ -306,6 +309,7 @@ pub(super) fn identify(session: &Session, member: &MemberName, task: &Task) -> O
             format!("stacked, and {}", task.grounds.join(", "))
         }
         TaskKind::ProposeAgain => "propose again".to_owned(),
+        TaskKind::Unblock => format!("unblock {}", task.reason),
         TaskKind::SpotCheck => "spot check".to_owned(),
         TaskKind::Comment => format!("read {}", task.comment?),
     };

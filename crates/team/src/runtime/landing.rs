@@ -17,12 +17,12 @@ use git_quorum_repository::store::{
 };
 
 use crate::changes::landing::land::{Attempt, land_with};
-use crate::changes::planning::proposal_step::may_land;
+use crate::changes::standing::reader::may_land;
 use crate::error::{Error, Result};
 use crate::session::host_answers::HostAnswers;
 use crate::session::participant::Participant;
 use crate::session::remote::LandingForbidden;
-use crate::session::speaker::team_author;
+use crate::session::settings::team_author;
 use crate::{Code, Note, Outcome};
 
 /// The most proposal refs that one push deletes.

@@ -32,8 +32,10 @@ use crate::changes::workspace::commits::changes_below;
 use crate::error::{Error, Result};
 use crate::session::author::Author;
 use crate::session::participant::Participant;
+use crate::session::settings::configured_member;
+use crate::session::wait_mark::WaitMark;
 use crate::session::watch_mark::given_up_path;
-use crate::session::{Session, backend, choose_remote, configured_member};
+use crate::session::{Session, backend, choose_remote};
 use crate::{Code, Context, GitRemote, Identity, MemberClone, Note, Retry, WriteOptions, Writer};
 
 /// How often a sleeping loop looks at its jobs, and at the times of files on this machine: after an
@@ -128,6 +130,8 @@ pub struct CloneNode<'a> {
     /// Whether a tick has succeeded, so that the settings and the key are known to be right.
     has_worked: bool,
     subscription: Subscription,
+    /// Tells others that an agent is there, if this is the loop of a command that waits.
+    pub(super) wait_mark: Option<WaitMark>,
 }
 
 /// What an idle loop finds at the start of a tick.
@@ -189,6 +193,7 @@ impl<'a> CloneNode<'a> {
             name: author.as_ref().map(|it| it.name.clone()),
             author,
             has_worked: false,
+            wait_mark: None,
             subscription: Subscription::new(),
             repo: repo.polling(),
             context,

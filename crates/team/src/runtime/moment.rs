@@ -19,10 +19,10 @@ use super::lane_ends::LaneEnds;
 use crate::changes::forge::branches::{ForgeBranchView, forge_branches_with};
 use crate::changes::forge::request::Requests;
 use crate::changes::refs::ref_standing::ref_standing;
+use crate::changes::standing::blocker::Blocker;
 use crate::changes::standing::lost::lost_proposal;
 use crate::changes::standing::proposal::ProposalView;
 use crate::changes::standing::status::ProposalState;
-use crate::changes::versions::blocker::Blocker;
 use crate::error::Result;
 use crate::session::Session;
 use crate::session::machines::Machine;
@@ -226,8 +226,8 @@ fn gap_event(branch: &ForgeBranchView) -> Option<Event> {
 
 /// What only the author learns: her change has begun to wait for her.
 fn setback(session: &Session, old: Option<&ProposalView>, new: &ProposalView) -> Option<Event> {
-    let blocker = new.status.blocker;
-    let is_known = old.is_some_and(|old| old.status.blocker == blocker);
+    let blocker = new.status.blocker();
+    let is_known = old.is_some_and(|old| old.status.blocker() == blocker);
     if let Some(stack) = &new.status.stack
         && let Some(why) = &stack.obstacle
     {

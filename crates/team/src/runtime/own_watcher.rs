@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::failpoint;
 
-use crate::changes::planning::proposal_step::may_land;
+use crate::changes::standing::reader::may_land;
 use crate::session::watch_mark::{Mark, is_watching};
 use crate::session::watch_report::is_failing;
 use crate::{Result, Session};

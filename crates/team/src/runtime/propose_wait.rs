@@ -16,7 +16,7 @@ use super::wait::INTERVAL;
 use super::waiting::following_new_key;
 use crate::change_step::ChangeStep;
 use crate::changes::agenda::feedback::Feedback;
-use crate::changes::agenda::progress::{Progress, Stage};
+use crate::changes::agenda::progress::Progress;
 use crate::changes::checks::retry::ask_for_retry;
 use crate::changes::checks::test_result::KnownEntries;
 use crate::changes::landing::queue_refresh::refresh_queue_for;
@@ -26,9 +26,10 @@ use crate::changes::proposing::plan_view::PlanView;
 use crate::changes::proposing::propose::{Propose, submit};
 use crate::changes::proposing::propose_branch::{NewCommits, propose_branch};
 use crate::changes::reviewing::review::withdraw;
+use crate::changes::standing::blocker::Blocker;
 use crate::changes::standing::lost::notes_on_setback;
-use crate::changes::standing::pending::{Knowledge, Waits};
-use crate::changes::versions::blocker::Blocker;
+use crate::changes::standing::pending::{Knowledge, Waits, note_on_stopped_watchers};
+use crate::changes::standing::value::Stage;
 use crate::changes::versions::open::open_changes;
 use crate::session::author::{Author, with_proposer};
 use crate::session::{Session, backend};
@@ -171,7 +172,7 @@ pub fn propose_and_wait(
         repetitions += 1;
     };
     view.warnings = all_warnings;
-    if view.progress.proposal.status.closed_by.is_some() {
+    if view.progress.proposal.status.standing.closed_by().is_some() {
         let id = view.progress.proposal.id;
         let session = Session::open(repo.clone(), context)?;
         with_proposer(session, context, write, |writer| withdraw(writer, id, ""))?;
@@ -358,12 +359,13 @@ fn follow(
         };
         let mut feedback = Feedback::on(session, &progress.proposal.proposer, &[id])?;
         let goes_on = (progress.stage == Stage::Pending && feedback.interruption().is_none())
-            || (progress.may_get_findings && progress.proposal.status.closed_by.is_none())
+            || (progress.may_get_findings
+                && progress.proposal.status.standing.closed_by().is_none())
             || progress.waits_for_other_agent()
             || lacks_merge;
         if goes_on && !step.is_last {
             if step.landing_needs_repair
-                && progress.proposal.status.blocker == Some(Blocker::Landing)
+                && progress.proposal.status.blocker() == Some(Blocker::Landing)
                 && let Some(mut error) = step.tick.failure
             {
                 let change = progress.proposal.change_id.short();
@@ -389,6 +391,7 @@ fn follow(
         feedback.leave_out(&progress.complaints);
         if progress.stage == Stage::Pending {
             notes.extend(waits.notes(session));
+            notes.extend(note_on_stopped_watchers(session, [deciding]));
         }
         let view = Awaited {
             feedback,
@@ -404,7 +407,7 @@ fn follow(
         };
         notes.extend(step.member.daily_notes(step.member.name.as_ref()));
         if let Some(why) = &step.not_landed
-            && view.progress.proposal.status.blocker == Some(Blocker::Landing)
+            && view.progress.proposal.status.blocker() == Some(Blocker::Landing)
         {
             notes.push(Note::ToDo(format!(
                 "A landing has failed: {}",

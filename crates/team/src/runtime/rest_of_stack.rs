@@ -7,8 +7,9 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 
 use crate::change_step::ChangeStep;
-use crate::changes::agenda::next::TaskKind;
-use crate::changes::agenda::progress::{Progress, Stage};
+use crate::changes::agenda::progress::Progress;
+use crate::changes::agenda::task::TaskKind;
+use crate::changes::standing::value::Stage;
 use crate::changes::versions::replacements::replaced_changes;
 use crate::changes::workspace::stack_files::StackFiles;
 use crate::{Note, Result, Session};

@@ -11,7 +11,7 @@ use super::old_logs::drop_old_logs;
 use crate::Code;
 use crate::answer::Answer;
 use crate::change_step::ChangeStep;
-use crate::changes::agenda::next::Task;
+use crate::changes::agenda::task::Task;
 use crate::changes::landing::queue_refresh::refresh_queue;
 use crate::changes::landing::renew::vote_and_renew;
 use crate::changes::planning::alerts::notes_after_sync;

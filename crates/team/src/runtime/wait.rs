@@ -20,7 +20,7 @@ use crate::changes::planning::proposal_step::{next_hint, next_step};
 use crate::changes::proposing::parallel_work::ParallelWork;
 use crate::changes::standing::lost::{LostProposal, lost_proposal, notes_on_setback};
 use crate::changes::standing::origins::Origins;
-use crate::changes::standing::pending::{Knowledge, Waits};
+use crate::changes::standing::pending::{Knowledge, Waits, note_on_stopped_watchers};
 use crate::changes::standing::proposal::ProposalView;
 use crate::changes::standing::stopped::is_stopped;
 use crate::changes::workspace::commits::changes_below;
@@ -167,18 +167,20 @@ fn until_settled(
             step.member.await_change(id)?;
             return Ok(ControlFlow::Continue(()));
         }
-        let next = if proposal.is_elsewhere() && proposal.status.needs_person.is_none() {
+        let next = if proposal.is_elsewhere() && proposal.status.standing.needs_person().is_none() {
             step_for_other_agent(session, proposal, goes_on)?
         } else {
             stop.or_else(|| next_hint(session, proposal, member))
         };
         let notes = notes_on_setback(session, proposal)?;
+        let stopped_watchers = note_on_stopped_watchers(session, [proposal]);
         let answer = if proposal.is_done() {
             Answer::yes(view).next(next)
         } else if goes_on {
             Answer::no(Code::Timeout, view)
                 .next(next)
                 .notes(waits.notes(session))
+                .notes(stopped_watchers)
         } else {
             let next = next.unwrap_or(hints::show(proposal.change_id));
             if member == Some(&proposal.proposer) && proposal.status.waits_for_author() {

@@ -9,7 +9,9 @@ use git_quorum_repository::repo::Repo;
 
 use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use super::own_watcher::{OwnWatcher, Syncer};
-use crate::session::{backend, configured_member};
+use crate::session::backend;
+use crate::session::settings::configured_member;
+use crate::session::wait_mark::WaitMark;
 use crate::setup::join::join_with_requested_key;
 use crate::{Code, Context, Identity, Result, WriteOptions};
 
@@ -23,6 +25,7 @@ impl<'a> CloneNode<'a> {
     ) -> Result<Self> {
         let repo = &backend::of(repo)?.for_waiting(repo);
         let mut node = Self::open(repo, context, options, plan)?;
+        node.wait_mark = WaitMark::set(repo, context.clock.clone());
         // A watcher stands in only for syncs with the default remote. An observer has no name, and the
         // first sync reports any other failure.
         if !options.local

@@ -25,12 +25,13 @@ use super::moment::Moment;
 use super::shared_polls::SharedPolls;
 use super::tick::{Node, Stage};
 use crate::answer::Answer;
-use crate::changes::agenda::next::{Task, describe_reviews};
+use crate::changes::agenda::next::describe_reviews;
+use crate::changes::agenda::task::Task;
 use crate::changes::forge::request::RequestView;
 use crate::changes::standing::pending::record_owed;
 use crate::error::Result;
 use crate::note::Note;
-use crate::session::speaker::team_author;
+use crate::session::settings::team_author;
 use crate::session::watch_mark::{Mark, mark_landing_account, mark_watching};
 use crate::session::watch_report::WatchReport;
 use crate::{Code, Context, Identity, Session, WriteOptions};
@@ -337,7 +338,7 @@ pub fn watch_in_full(
 #[derive(Default)]
 struct KnownTasks {
     digests: BTreeSet<Digest>,
-    /// Whether a review waits for tests. Time alone can end that.
+    /// Whether a review waits for tests.
     has_untested: bool,
 }
 
@@ -348,7 +349,11 @@ fn new_tasks(
     moment: &Moment,
     known: &mut KnownTasks,
 ) -> Vec<Task> {
-    let open = Vec::from_iter(moment.open.values().cloned());
+    let mut open = Vec::from_iter(moment.open.values().cloned());
+    // A tester can end without a new entry, and the views of the moment do not show that.
+    if known.has_untested {
+        open = session.open_without_rivals().unwrap_or(open);
+    }
     // Votes must go on. The tasks stay new until they can be read, and `next` reports the cause.
     let Ok(agenda) = session.agenda(member, &open) else {
         return Vec::new();

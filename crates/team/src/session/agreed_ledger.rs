@@ -15,7 +15,7 @@ use git_quorum_repository::signer::Signer;
 use git_quorum_repository::store::find_ledgers;
 use serde::{Deserialize, Serialize};
 
-use super::identity::configured_owner;
+use super::settings::configured_owner;
 use super::{Session, pinned_ledger};
 use crate::file::{create_private_directory, directory_of, json_line, remove_if_present, replace};
 use crate::{Code, Context, Error, Result};

@@ -12,10 +12,9 @@ use git_quorum_repository::store::Trust;
 
 use super::own_key::step_after_request;
 use super::project::{no_ledger, no_ledger_to_audit};
-use super::service::{AUTHORS, follow_landing};
-use super::speaker::team_author;
-use super::{Session, TEAM_KEYS, usual_remote};
-use crate::{Code, Error, Note, Result, hints};
+use super::remote_choice::usual_remote;
+use super::settings::{AUTHORS, TEAM_KEYS, team_author};
+use crate::{Code, Error, Result, hints};
 
 /// The side of a clone's keeper that the client sees. The provided methods are those of a team.
 pub trait Backend: Send + Sync {
@@ -51,11 +50,6 @@ pub trait Backend: Send + Sync {
     /// Fails if a panel still needs this clone's ledger and settings.
     fn check_may_leave(&self) -> Result<()> {
         Ok(())
-    }
-
-    /// Returns whether the ledger needs a panel that this clone is not connected to.
-    fn lacks_panel(&self, session: &Session) -> bool {
-        session.needs_panel()
     }
 
     /// Returns the remote to which landings are mirrored.
@@ -127,30 +121,6 @@ pub fn of(repo: &Repo) -> Result<Box<dyn Backend>> {
     })
 }
 
-impl Session {
-    /// See [`Backend::no_ledger`].
-    pub(super) fn no_ledger(repo: &Repo, trust: Trust) -> Result<Error> {
-        Ok(of(repo)?.no_ledger(repo, trust))
-    }
-
-    /// See [`Backend::forge`].
-    pub(crate) fn forge_remote(&self) -> Result<Option<String>> {
-        self.backend.forge(&self.repo)
-    }
-
-    /// Moves the user's protected branches to what has landed, where that is safe. Names those that
-    /// stay behind.
-    pub fn follow_landings(&self) -> Result<Vec<Note>> {
-        let mut notes = Vec::new();
-        if self.backend.follows_landings(&self.repo)? {
-            for (branch, landed) in self.protected_branches()? {
-                notes.extend(follow_landing(&self.repo, branch.as_str(), landed)?);
-            }
-        }
-        Ok(notes)
-    }
-}
-
 struct Team;
 
 impl Backend for Team {}
@@ -185,10 +155,6 @@ impl Backend for Panel {
                        votes, tests and lands.";
         let hint = Hint::after("see whether it runs", "git quorum status");
         Err(Error::new(Code::NotFound, message).hint(hint))
-    }
-
-    fn lacks_panel(&self, _: &Session) -> bool {
-        false
     }
 
     fn forge(&self, repo: &Repo) -> Result<Option<String>> {

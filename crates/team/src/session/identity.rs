@@ -14,20 +14,18 @@ use git_quorum_repository::signer::{Signer, SignerError, read_public};
 use git_quorum_repository::store::charter_in_force;
 
 use super::backend;
-use super::speaker::{implied_author, may_imply_author, speaker, team_author, team_key};
+use super::settings::{MEMBER_KEY, configured_member, configured_owner, team_author};
+use super::speaker::{implied_author, may_imply_author, speaker, team_key};
 use crate::approver::{is_approver, needs_no_watcher};
 use crate::context::{Context, WriteOptions};
 use crate::error::{Error, Result};
 use crate::hints;
 use crate::input::parse_name;
-use crate::session::{MEMBER_KEY, Session, configured_member};
+use crate::session::Session;
 use crate::{Code, Note};
 
 /// The setting that names a clone's own directory for the sign state.
 pub const SIGN_STATE_KEY: &str = "quorum.signState";
-
-/// The setting that names the owner.
-pub const OWNER_SETTING: &str = "quorum.owner";
 
 /// The setting that names the owner's key file.
 pub const OWNER_KEY_SETTING: &str = "quorum.ownerKey";
@@ -268,12 +266,6 @@ pub fn own_sign_state(repo: &Repo) -> Result<Option<PathBuf>> {
         Some(path) if path.starts_with('~') => repo.config_path(SIGN_STATE_KEY)?,
         Some(path) => Some(repo.git_dir().join(path)),
     })
-}
-
-/// Returns the owner, if `start` has set this clone up for one.
-pub fn configured_owner(repo: &Repo) -> Result<Option<MemberName>> {
-    let name = repo.config(OWNER_SETTING)?.filter(|name| !name.is_empty());
-    name.map(|name| parse_name(&name)).transpose()
 }
 
 /// Refuses a judgement by an author in the owner's clone. It would count for nothing, and she could

@@ -28,11 +28,13 @@ pub(crate) mod remote;
 pub mod remote_choice;
 mod seen;
 pub mod service;
+pub mod settings;
 pub mod speaker;
 pub mod test_queue;
 pub mod test_settings;
 pub(crate) mod timer_file;
 mod unlocking;
+pub(crate) mod wait_mark;
 pub mod watch_mark;
 pub mod watch_report;
 pub mod witnesses;
@@ -43,7 +45,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use git_quorum_audit::{known_values, missing_entry};
-use git_quorum_core::charter::{Charter, MemberName, RefName};
+use git_quorum_core::charter::{Charter, RefName};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::consensus::landing::furthest;
 use git_quorum_core::id::{EntryId, IdError, Oid};
@@ -66,6 +68,7 @@ use crate::{Code, hints};
 use backend::Backend;
 pub(crate) use remote_choice::is_address;
 pub use remote_choice::{choose_remote, usual_remote};
+use settings::TEAM_KEYS;
 
 /// How many ids an error names if digits are ambiguous.
 pub(crate) const CANDIDATES_SHOWN: usize = 4;
@@ -83,25 +86,6 @@ pub struct Session {
     pub(crate) clock: Arc<dyn Clock>,
     /// What differs if the user's own panel keeps the ledger.
     pub(crate) backend: Box<dyn Backend>,
-}
-
-/// The setting in which `team new` records the directory of its keys.
-pub(crate) const TEAM_KEYS: &str = "quorum.team.keys";
-
-/// Returns the setting in which `team new` records the directory of a member.
-pub(crate) fn directory_setting(member: &MemberName) -> String {
-    format!("quorum.team.{member}.folder")
-}
-
-/// The setting that names the member.
-pub const MEMBER_KEY: &str = "quorum.member";
-
-/// The name of the member that a working tree is set up for. `None` for an observer.
-///
-/// An empty value hides the member that the working trees of a clone share.
-pub fn configured_member(repo: &Repo) -> Result<Option<String>> {
-    let name = repo.config(MEMBER_KEY)?;
-    Ok(name.filter(|name| !name.is_empty()))
 }
 
 /// The pinned ledger. `None` if the repository pins none.
@@ -599,7 +583,7 @@ fn only_ledger(repo: &Repo, asked: Option<&str>, trust: Trust) -> Result<EntryId
     match (here.as_slice(), asked) {
         ([], _) => {
             project::refuse_newer_ledger(repo)?;
-            Err(Session::no_ledger(repo, trust)?)
+            Err(backend::of(repo)?.no_ledger(repo, trust))
         }
         ([one], _) => Ok(*one),
         (several, Some(asked)) => find_id(asked, "ledger", several.iter().copied()),

@@ -4,25 +4,30 @@ use git_quorum_core::charter::{Charter, MemberKind};
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::store::is_ledger_of_start;
 
-use super::identity::OWNER_SETTING;
+use super::Session;
 use super::machines::witnesses;
 use super::project::{LEDGER_FILE, named_ledger};
-use super::service::{AUTHORS, FORGE_MEMBER};
-use super::{MEMBER_KEY, Session};
+use super::service::FORGE_MEMBER;
+use super::settings::{AUTHORS, MEMBER_KEY, OWNER_SETTING};
 use crate::{Note, Result};
 
 impl Session {
+    /// Returns whether the ledger needs a panel that this clone is not connected to.
+    fn lacks_panel(&self) -> bool {
+        !self.backend.has_panel() && self.needs_panel()
+    }
+
     /// Returns whether `start` has created the ledger for a project on a forge, and this clone is
     /// not connected to the panel. Its remote is then only a copy, and the panel lands what is
     /// decided. No ledger shows whether its panel still exists.
     pub fn has_panel_elsewhere(&self) -> bool {
-        self.backend.lacks_panel(self) && !is_detached(&self.repo)
+        self.lacks_panel() && !is_detached(&self.repo)
     }
 
     /// Says what this clone cannot know about its panel. `None` if it is connected to the panel, or
     /// if the ledger is a team's own.
     pub fn note_on_panel_elsewhere(&self) -> Result<Option<Note>> {
-        if !self.backend.lacks_panel(self) {
+        if !self.lacks_panel() {
             return Ok(None);
         }
         if is_detached(&self.repo) {

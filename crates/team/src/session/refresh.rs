@@ -11,7 +11,8 @@ use git_quorum_repository::repo::Repo;
 use git_quorum_repository::store::find_ledgers;
 
 use super::published::{Geneses, LEDGERS_NAMED, not_published};
-use super::{Session, check_whole, choose_remote, configured_member, find_id, pinned_ledger};
+use super::settings::configured_member;
+use super::{Session, check_whole, choose_remote, find_id, pinned_ledger};
 use crate::{Code, Context, Error, Note, Result};
 
 /// The result of a fetch before an audit.

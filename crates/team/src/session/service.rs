@@ -17,10 +17,6 @@ pub const CI_CHECK: &str = "ci";
 /// The name of the charter's requirement that a maintainer's approval on the forge can meet.
 pub const MAINTAINER_REQUIREMENT: &str = "maintainer";
 
-/// Where the keys and the sign state of authors are, in the git directory. Sandboxes of agents can
-/// write there.
-pub const AUTHORS: &str = "quorum-author";
-
 /// Moves a branch to what has landed, or says why it stays behind. One process does so at a time.
 pub fn follow_landing(repo: &Repo, branch: &str, landed: Oid) -> Result<Option<Note>> {
     let before = repo.read(branch)?;
@@ -67,6 +63,23 @@ pub(crate) struct ForgeAhead {
 }
 
 impl Session {
+    /// Returns the remote to which landings are mirrored.
+    pub(crate) fn forge_remote(&self) -> Result<Option<String>> {
+        self.backend.forge(&self.repo)
+    }
+
+    /// Moves the user's protected branches to what has landed, where that is safe. Names those that
+    /// stay behind.
+    pub fn follow_landings(&self) -> Result<Vec<Note>> {
+        let mut notes = Vec::new();
+        if self.backend.follows_landings(&self.repo)? {
+            for (branch, landed) in self.protected_branches()? {
+                notes.extend(follow_landing(&self.repo, branch.as_str(), landed)?);
+            }
+        }
+        Ok(notes)
+    }
+
     /// Names the protected branches that the forge was seen to hold with commits that have not landed.
     pub fn notes_on_forge(&self) -> Result<Vec<Note>> {
         Ok(self

@@ -12,20 +12,13 @@ use git_quorum_repository::repo::Repo;
 use git_quorum_repository::signer::{PassphraseSource, Signer, SignerError};
 use git_quorum_repository::wording::with_and;
 
+use super::Session;
 use super::own_key::OwnKey;
-use super::{MEMBER_KEY, Session, TEAM_KEYS, configured_member, directory_setting};
+use super::settings::{
+    MEMBER_KEY, TEAM_KEYS, configured_member, configured_owner, directory_setting, team_author,
+};
 use crate::approver::approvers;
 use crate::{Code, Context, Error, Result, WriteOptions, parse_name};
-
-/// The setting in which `team new` records the implied author.
-pub(crate) const AUTHOR_KEY: &str = "quorum.team.author";
-
-/// Returns the author that a clone implies. `None` unless its team had one approver at the start.
-pub fn team_author(repo: &Repo) -> Result<Option<MemberName>> {
-    repo.config(AUTHOR_KEY)?
-        .map(|it| parse_name(&it))
-        .transpose()
-}
 
 /// Returns that author if it speaks in this working tree.
 pub(crate) fn implied_author(repo: &Repo) -> Result<Option<MemberName>> {
@@ -71,6 +64,36 @@ pub(super) fn may_imply_author(charter: &Charter) -> bool {
     approvers(charter).len() <= 1
 }
 
+/// Returns whether this clone has a member's key, as its own or as one that `team new` has made. A
+/// setting that cannot be read counts as absent, because the commands that sign report it.
+pub(crate) fn has_key_here(session: &Session, name: &MemberName) -> bool {
+    matches!(session.member(), Ok(Some(own)) if own == *name)
+        || matches!(team_key(&session.repo, name), Ok(Some(_)))
+}
+
+/// Returns the approvers and the owner who work in this clone, beside its agents and its watchers.
+pub(crate) fn people_here(session: &Session) -> Result<Vec<MemberName>> {
+    let mut people = Vec::from_iter(configured_owner(&session.repo)?);
+    let is_shared = team_author(&session.repo)?.is_some();
+    for name in approvers(session.charter()?.1) {
+        if (is_shared || has_key_here(session, name)) && !people.contains(name) {
+            people.push(name.clone());
+        }
+    }
+    Ok(people)
+}
+
+/// Returns the members for whom a page lists what waits. Agents read no pages, so these are the people
+/// of a clone, unless its working tree has a member of its own.
+pub fn readers(session: &Session) -> Result<Vec<MemberName>> {
+    if implied_author(&session.repo)?.is_none()
+        && let Some(member) = session.member()?
+    {
+        return Ok(vec![member]);
+    }
+    people_here(session)
+}
+
 impl Session {
     /// The member who speaks in this working tree. `None` for an observer.
     pub fn member(&self) -> Result<Option<MemberName>> {
@@ -80,18 +103,6 @@ impl Session {
         configured_member(&self.repo)?
             .map(|name| parse_name(&name))
             .transpose()
-    }
-
-    /// The member for whom a page lists what waits. Agents read no pages, so where their author is
-    /// implied, that is the approver.
-    pub fn reader(&self) -> Result<Option<MemberName>> {
-        match (
-            implied_author(&self.repo)?,
-            approvers(self.charter()?.1).as_slice(),
-        ) {
-            (Some(_), [only]) => Ok(Some((*only).clone())),
-            _ => self.member(),
-        }
     }
 
     /// Returns the options for something that only an approver can do. In a working tree without a

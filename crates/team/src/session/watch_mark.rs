@@ -76,12 +76,12 @@ pub(crate) fn running_watchers(repo: &Repo) -> Vec<Option<MemberName>> {
     found
 }
 
-fn is_locked(path: &Path) -> bool {
+pub(super) fn is_locked(path: &Path) -> bool {
     File::open(path).is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
 }
 
 /// Returns whether a `watch` of this member has ever run in this clone.
-pub(super) fn has_watched(repo: &Repo, member: &MemberName) -> bool {
+pub(crate) fn has_watched(repo: &Repo, member: &MemberName) -> bool {
     path(repo, Some(member), Mark::Runs).exists()
 }
 
@@ -119,6 +119,11 @@ impl GivenUp {
         serde_json::from_slice(&bytes).unwrap_or_default()
     }
 
+    /// Returns whether the watcher could not make a run, or will not make it before the approvals.
+    pub(crate) fn has(&self, run: &CheckOf) -> bool {
+        self.without_result.contains(run) || self.declined.contains(run)
+    }
+
     /// Ignores failures, because the next tick tries again.
     pub(crate) fn publish(&self, repo: &Repo, member: &MemberName) {
         if *self != Self::read(repo, member)
@@ -128,10 +133,4 @@ impl GivenUp {
             let _ = sharing.write(&given_up_path(repo, member), &bytes);
         }
     }
-}
-
-/// Returns the runs that the member's `watch` could not make, or will not make before the approvals.
-pub(crate) fn given_up(repo: &Repo, member: &MemberName) -> Vec<CheckOf> {
-    let runs = GivenUp::read(repo, member);
-    [runs.without_result, runs.declined].concat()
 }

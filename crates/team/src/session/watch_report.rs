@@ -9,12 +9,10 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::analysis::absences::describe_machines;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::time::rfc3339_of_millis;
-use git_quorum_repository::wording::with_and;
 use serde::{Deserialize, Serialize};
 
 use super::Session;
-use super::speaker::team_key;
-use super::watch_mark::{Mark, file_of, has_watched, is_observing, is_watching, running_watchers};
+use super::watch_mark::{Mark, file_of, is_observing, is_watching, running_watchers};
 use crate::note::Note;
 
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -69,14 +67,6 @@ pub(crate) fn is_failing(repo: &Repo, member: &MemberName) -> bool {
     WatchReport::read(repo, Some(member)).failure.is_some()
 }
 
-/// Returns the check that a member's watcher is running in this clone.
-pub(crate) fn running_check(repo: &Repo, member: &MemberName) -> Option<RunningCheck> {
-    if !is_watching(repo, member, Mark::Runs) {
-        return None;
-    }
-    WatchReport::read(repo, Some(member)).run
-}
-
 /// Returns whether a watcher of this clone keeps failing in a way that another ssh-agent may cure.
 pub(crate) fn may_need_agent(repo: &Repo) -> bool {
     running_watchers(repo).iter().any(|member| {
@@ -129,11 +119,10 @@ impl WatchReport {
 }
 
 impl Session {
-    /// Says what the watchers of this clone and its worktrees are testing, and what keeps failing. Also
-    /// says if a change needs a watcher that is missing, and whose key this clone has.
+    /// Says what the watchers of this clone and its worktrees are testing, and what keeps failing.
     pub fn notes_on_watchers(&self) -> Vec<Note> {
         // The command has done its work, so a note that cannot be made must not fail it.
-        let (Ok((_, charter)), Ok(own)) = (self.charter(), self.member()) else {
+        let Ok((_, charter)) = self.charter() else {
             return Vec::new();
         };
         let mut sentences = Vec::new();
@@ -143,24 +132,11 @@ impl Session {
         if is_observing(&self.repo) {
             sentences.extend(WatchReport::read(&self.repo, None).sentences("this clone"));
         }
-        let mut absent = Vec::new();
-        for member in charter.members() {
-            let name = &member.name;
-            let has_key =
-                own.as_ref() == Some(name) || matches!(team_key(&self.repo, name), Ok(Some(_)));
+        for name in charter.members().iter().map(|member| &member.name) {
             if is_watching(&self.repo, name, Mark::Runs) {
                 sentences
                     .extend(WatchReport::read(&self.repo, Some(name)).sentences(name.as_str()));
-            } else if has_key && member.vote && self.lacks_watcher(name) {
-                absent.push(name);
             }
-        }
-        if !absent.is_empty() {
-            sentences.push(format!(
-                "An approved change is waiting, and no watcher runs for {} in this clone. To test, \
-                 vote and land: git quorum team watch --background",
-                with_and(absent)
-            ));
         }
         Vec::from_iter(sentences.into_iter().map(Note::ToDo))
     }
@@ -186,24 +162,5 @@ impl Session {
              automatically: git quorum team watch --background",
             describe_machines(charter)
         )))
-    }
-
-    /// Any sync casts votes, so only a check shows that a member who never had a watcher needs one.
-    fn lacks_watcher(&self, member: &MemberName) -> bool {
-        let tally = &self.loaded.tally;
-        let had_one = has_watched(&self.repo, member);
-        for slot in tally.next_ref_slots() {
-            for report in tally.rivals(&slot).filter_map(|it| tally.report(it.id)) {
-                if !report.meets_approval_rule() {
-                    continue;
-                }
-                let waits_for_run = report.state == State::Open
-                    && tally.due_checks(&report).iter().any(|due| due.has_command);
-                if waits_for_run || (had_one && report.state == State::Approved) {
-                    return true;
-                }
-            }
-        }
-        false
     }
 }

@@ -24,7 +24,8 @@ use crate::context::Context;
 use crate::error::{Error, Result};
 use crate::logs;
 use crate::note::Note;
-use crate::session::{MEMBER_KEY, Session, check_whole};
+use crate::session::settings::MEMBER_KEY;
+use crate::session::{Session, check_whole};
 
 /// How long to wait for another process that signs with the same key.
 const LOCK_WAIT: std::time::Duration = std::time::Duration::from_secs(60);

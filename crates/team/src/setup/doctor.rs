@@ -10,8 +10,9 @@ use git_quorum_repository::repo::Repo;
 use crate::Code;
 use crate::answer::Answer;
 use crate::error::Result;
+use crate::session::settings::configured_member;
+use crate::session::usual_remote;
 use crate::session::watch_mark::has_been_landing_account;
-use crate::session::{configured_member, usual_remote};
 
 /// Examines a server or a clone. The result is negative if a protection that is needed is missing,
 /// or could not be tested.

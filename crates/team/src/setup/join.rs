@@ -16,11 +16,12 @@ use crate::answer::Answer;
 use crate::error::{Error, Result, path_setting};
 use crate::hints;
 use crate::session::agreed_ledger::{Agreement, record_unlock};
-use crate::session::identity::{Identity, OWNER_KEY_SETTING, OWNER_SETTING};
+use crate::session::identity::{Identity, OWNER_KEY_SETTING};
 use crate::session::own_key::{OwnKey, needs_agent};
 use crate::session::project::WAYS_TO_BEGIN;
 use crate::session::project::{named_ledger, refuse_newer_ledger};
 use crate::session::published::Geneses;
+use crate::session::settings::OWNER_SETTING;
 use crate::session::{Session, choose_remote, find_id, pinned_ledger};
 use crate::{Code, Context, Note, WriteOptions, public_key};
 

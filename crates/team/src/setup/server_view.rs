@@ -9,9 +9,9 @@ use git_quorum_repository::store::has_gate;
 
 use super::doctor::is_landing_account;
 use crate::Result;
-use crate::changes::planning::proposal_step::LANDING_ACCOUNT_KEY;
+use crate::changes::standing::reader::LANDING_ACCOUNT_KEY;
 use crate::session::host_answers::{HostAnswer, HostAnswers};
-use crate::session::speaker::team_author;
+use crate::session::settings::team_author;
 use crate::session::{Session, usual_remote};
 
 /// The finding that says that the host has refused a landing.

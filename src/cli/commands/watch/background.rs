@@ -16,7 +16,7 @@ use git_quorum_team::background::{
 use git_quorum_team::detection::test_variables::test_variables;
 use git_quorum_team::host::Host;
 use git_quorum_team::runtime::watch::Watched;
-use git_quorum_team::session::configured_member;
+use git_quorum_team::session::settings::configured_member;
 use git_quorum_team::session::watch_report::forget_end;
 use git_quorum_team::{Answer, Code, Exit, Identity, Note, Result, Session};
 use schemars::JsonSchema;

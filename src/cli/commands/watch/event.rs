@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::{with_and, with_or};
-use git_quorum_team::changes::agenda::next::Task;
+use git_quorum_team::changes::agenda::task::Task;
 use git_quorum_team::runtime::awaited_members::{AwaitedMembers, AwaitedWork};
 use git_quorum_team::runtime::events::{Details, Withdrawal};
 use git_quorum_team::runtime::watch::WatchedEvent;

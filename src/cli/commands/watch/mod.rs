@@ -14,7 +14,7 @@ mod supervisor;
 use git_quorum_repository::interrupt;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::WatchCommand;
-use git_quorum_team::changes::planning::proposal_step::LANDING_ACCOUNT_KEY;
+use git_quorum_team::changes::standing::reader::LANDING_ACCOUNT_KEY;
 use git_quorum_team::host::Host;
 use git_quorum_team::runtime::jobs::ci::{CI_EXPOSURE, TOKEN_FILE_KEY, token_file};
 use git_quorum_team::runtime::jobs::{Confine, Protection};

@@ -39,6 +39,7 @@ pub(crate) fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
     let main = html! {
         header.heading {
             h1 { (headline_of(&board)) }
+            @if !board.readers.is_empty() { p.meta { "This is the view of " (with_and(&board.readers)) "." } }
         }
         // Without an owner, a red branch is nobody's need.
         @if board.needs.iter().all(|need| need.kind != NeedKind::RedMain) {
@@ -181,7 +182,7 @@ fn row(change: &Progress, board: &Board, place: &Place<'_>) -> Html {
                         span { (line(&open.sentence())) }
                     } @else if let Some(words) = texts::conflict_queue::place(view) {
                         span { (line(&words)) }
-                    } @else if view.status.waits_for_author() && view.status.needs_person.is_none() {
+                    } @else if view.status.waits_for_author() && view.status.standing.needs_person().is_none() {
                         span { "waits for its author" }
                     }
                 }
@@ -204,6 +205,9 @@ fn reason(change: &Progress) -> Option<Html> {
     if let Some(objection) = status.objections.iter().find(|it| it.is_about_this_change) {
         return Some(html! { b { (objection.member) } " " (line(&objection.reason)) });
     }
-    let notice = status.needs_person.as_ref().or(status.no_result.as_ref())?;
+    let notice = status
+        .standing
+        .needs_person()
+        .or(status.no_result.as_ref())?;
     Some(line(notice))
 }

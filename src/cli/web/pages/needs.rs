@@ -4,7 +4,7 @@ use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_panel::service::dashboard::board::Board;
 use git_quorum_panel::service::dashboard::progress::Progress;
 use git_quorum_repository::hint::Hint;
-use git_quorum_team::changes::agenda::next::{Task, TaskKind};
+use git_quorum_team::changes::agenda::task::{Task, TaskKind};
 use git_quorum_team::changes::attention::{Need, NeedKind};
 use maud::{Html, html};
 
@@ -56,6 +56,7 @@ impl<'a> Card<'a> {
             NeedKind::Approve => (Tone::Attention, "Your approval"),
             NeedKind::Override => (Tone::Attention, "Your decision"),
             NeedKind::Waive => (Tone::Attention, "Stuck check"),
+            NeedKind::Unblock => (Tone::Attention, "Held up"),
             NeedKind::Merge => (Tone::Quiet, "From the forge"),
             NeedKind::Replaced => (Tone::Quiet, "Design replaced"),
             NeedKind::Unavailable => (Tone::Attention, "Unavailable"),

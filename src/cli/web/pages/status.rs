@@ -3,8 +3,8 @@
 use git_quorum_panel::service::dashboard::progress::{Step, StepKind, StepState};
 use git_quorum_team::changes::discussion::findings::Finding;
 use git_quorum_team::changes::messages::relayed::RelayedAct;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::proposal::{ProposalState, ProposalView};
-use git_quorum_team::changes::versions::blocker::Blocker;
 use maud::{Html, html};
 
 use crate::cli::web::parts::{Tone, line};
@@ -14,8 +14,8 @@ pub(crate) const STEPS: usize = 6;
 
 /// Returns the status in a word or two.
 pub(crate) fn label(view: &ProposalView) -> (Tone, &'static str) {
-    match view.status.blocker {
-        _ if view.status.closed_by.is_some() => (Tone::Quiet, "Closed"),
+    match view.status.blocker() {
+        _ if view.status.standing.closed_by().is_some() => (Tone::Quiet, "Closed"),
         _ if view.status.waits_for_turn() => (Tone::Waiting, "In the conflict queue"),
         _ if view.status.line.is_some() => (Tone::Busy, "Resolving"),
         Some(blocker) => (tone_of(blocker), blocker.label()),

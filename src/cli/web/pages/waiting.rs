@@ -4,8 +4,8 @@ use git_quorum_panel::service::dashboard::Reader;
 use git_quorum_panel::service::dashboard::progress::Progress;
 use git_quorum_panel::service::dashboard::waiting::Waiting;
 use git_quorum_team::Result;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::proposal::ProposalView;
-use git_quorum_team::changes::versions::blocker::Blocker;
 use maud::{Html, html};
 
 use super::controls::{bypasses, list_bar, live_state};

@@ -2,6 +2,7 @@
 
 mod reads_last;
 mod shared_key;
+mod standings;
 mod waits;
 
 use serde_json::Value;

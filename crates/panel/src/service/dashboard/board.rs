@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 
 use git_quorum_core::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
 use git_quorum_core::id::{EntryId, Oid};
-use git_quorum_team::changes::agenda::next::Task;
+use git_quorum_team::changes::agenda::task::Task;
 use git_quorum_team::changes::attention::Need;
 use git_quorum_team::changes::forge::branches::{ForgeBranchView, forge_branches};
 use git_quorum_team::changes::forge::roster::MachineRoster;
-use git_quorum_team::changes::standing::dormant::Dormant;
-use git_quorum_team::changes::standing::lists::lost_changes;
-use git_quorum_team::changes::standing::pending::{Knowledge, Waits};
+use git_quorum_team::changes::standing::lists::held_up_changes;
+use git_quorum_team::changes::standing::pending::{Knowledge, Waits, note_on_stopped_watchers};
 use git_quorum_team::design::is_design_decision;
 use git_quorum_team::evidence::fault_view::{FaultView, first_faults};
+use git_quorum_team::session::speaker::readers;
 use git_quorum_team::{Bounded, Note, Result};
 
 use super::Reader;
@@ -44,7 +44,8 @@ pub struct Board {
     pub needs: Vec<Need>,
     /// The branches that a forge merges.
     pub forge_branches: Vec<ForgeBranchView>,
-    /// The tasks of the member who reads it. Empty in the clone of a panel.
+    /// The members whose tasks it has. Empty in the clone of a panel.
+    pub readers: Vec<MemberName>,
     pub tasks: Vec<Task>,
     pub health: Option<PanelHealth>,
     /// How many questions have no answer.
@@ -66,17 +67,27 @@ impl Reader {
         if self.panel_directory.is_none() {
             let waits = Waits::record(session, &*self.clock, &views, Knowledge::Cached);
             notes.extend(waits.notes(session));
+            notes.extend(note_on_stopped_watchers(session, &views));
             awaited.extend(waits.for_voters(session).map(|it| it.member().cloned()));
         }
         let mut needs = Vec::from_iter(self.takeover.clone());
         needs.extend(attention(session, &views, self.health.as_ref())?);
+        let people = match reviewer {
+            _ if self.panel_directory.is_some() => Vec::new(),
+            Some(reviewer) => vec![reviewer.clone()],
+            None => readers(session)?,
+        };
         let mut tasks = Vec::new();
-        if self.panel_directory.is_none()
-            && let Some(member) = reviewer.cloned().or(session.reader()?)
-        {
-            tasks = self.agenda_beside(&needs, &member, &views)?.tasks.shown;
+        let mut listed = BTreeSet::new();
+        for member in &people {
+            let own = self.agenda_beside(&needs, member, &views)?.tasks.shown;
+            // Either of two approvers can do the same review.
+            let key = |task: &Task| (task.kind, task.change_id, task.comment, task.reason.clone());
+            tasks.extend(own.into_iter().filter(|task| listed.insert(key(task))));
         }
-        views.extend(lost_changes(session, usize::MAX, Dormant::Hidden, |_| true)?.shown);
+        for held_up in held_up_changes(session)? {
+            views.push(session.view(held_up.id)?);
+        }
         views.sort_by_cached_key(|it| (Reverse(session.time_of(it.change_id)), it.change_id));
         if let Some(health) = &self.health {
             views.sort_by_cached_key(|it| health.work.line.position(it.change_id));
@@ -96,6 +107,7 @@ impl Reader {
             changes: Bounded { shown, more },
             needs,
             forge_branches: forge_branches(session)?,
+            readers: people,
             tasks,
             health: self.health.clone(),
             questions: session.unanswered_questions(),

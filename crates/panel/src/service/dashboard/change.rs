@@ -114,7 +114,7 @@ impl Reader {
         let (_, charter) = session.charter()?;
         let id = proposal.change_id;
         let need = match owner_of(charter) {
-            Some(owner) if proposal.status.blocker.is_some() => {
+            Some(owner) if proposal.status.blocker().is_some() => {
                 need_of_change(session, owner, &proposal)?
             }
             _ => None,

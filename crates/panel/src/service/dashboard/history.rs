@@ -11,7 +11,8 @@ use git_quorum_team::Result;
 use git_quorum_team::changes::discussion::finding_state::{TrackedFinding, findings_of};
 use git_quorum_team::changes::forge::request::RequestView;
 use git_quorum_team::changes::refs::ref_standing::ref_standing;
-use git_quorum_team::changes::standing::status::{ProposalState, Status};
+use git_quorum_team::changes::standing::rules::request_in_ledger;
+use git_quorum_team::changes::standing::status::ProposalState;
 use git_quorum_team::changes::versions::clearance::last_merges;
 use git_quorum_team::changes::versions::notices::{claimed_branch, is_disputed};
 use git_quorum_team::evidence::facts::{ProposalFacts, proposal_facts};
@@ -120,7 +121,7 @@ impl Reader {
             branch: claimed_branch(tally, change_id),
             change_id,
             request: match tally.proposal(id) {
-                Some(it) if it.is_for_forge() => Status::of_forge_proposal(tally, it).request,
+                Some(it) if it.is_for_forge() => request_in_ledger(tally, it),
                 _ => None,
             },
             is_disputed: record.reviews.iter().any(|review| {

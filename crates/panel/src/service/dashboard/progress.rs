@@ -7,6 +7,7 @@ use git_quorum_core::consensus::{ConditionKind, ConditionReport};
 use git_quorum_core::ledger::Verdict;
 use git_quorum_team::Result;
 use git_quorum_team::changes::checks::test_result::{TestResult, TestedAs, test_results};
+use git_quorum_team::changes::discussion::finding_state::standing_findings;
 use git_quorum_team::changes::discussion::findings::SignedFinding;
 use git_quorum_team::changes::messages::relayed::RelayedAct;
 use git_quorum_team::changes::refs::conflict_queue::QueuePlace;
@@ -99,7 +100,7 @@ impl Reader {
         Ok(Progress {
             branch: view.branch.clone(),
             proposed: self.session.time_of(view.change_id),
-            findings: self.session.findings(view.id),
+            findings: standing_findings(&self.session, view.id),
             steps,
             view,
         })
@@ -109,7 +110,7 @@ impl Reader {
     fn reviews(&self, view: &ProposalView) -> Result<Vec<Step>> {
         let (_, charter) = self.session.charter()?;
         let mut states = BTreeMap::new();
-        let is_undecided = view.status.blocker.is_some() && !view.state.is_decided();
+        let is_undecided = view.status.blocker().is_some() && !view.state.is_decided();
         if is_undecided && view.parts.is_empty() {
             let holders = charter.approval_of_changes().holders();
             for holder in holders.filter(|it| it.name != view.proposer) {

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
-use git_quorum_team::changes::agenda::next::{Agenda, Task, TaskKind, agenda_by_hand};
+use git_quorum_team::changes::agenda::next::Agenda;
+use git_quorum_team::changes::agenda::task::{Task, TaskKind};
 use git_quorum_team::changes::attention::{Need, NeedKind, needs_in_ledger};
-use git_quorum_team::changes::standing::dormant::Dormant;
-use git_quorum_team::changes::standing::lists::lost_changes;
+use git_quorum_team::changes::standing::lists::held_up_changes;
 use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::{Bypass, Result};
 
@@ -43,11 +43,12 @@ impl Reader {
         let mut needs = Vec::new();
         if session.charter()?.1.is_owner(member) {
             needs = needs_in_ledger(session, &open)?;
-            needs.retain(|it| !it.is_notice() && it.kind != NeedKind::Waive);
+            needs.retain(|it| {
+                !it.is_notice() && !matches!(it.kind, NeedKind::Waive | NeedKind::Unblock)
+            });
         }
         let agenda = self.agenda_beside(&needs, member, &open)?;
-        let lost = lost_changes(session, usize::MAX, Dormant::Hidden, |_| true)?;
-        let views = open.into_iter().chain(lost.shown);
+        let views = open.into_iter().chain(held_up_changes(session)?);
         let mut unlisted = BTreeMap::from_iter(views.map(|it| (it.change_id, it)));
         let mut waiting = Waiting {
             changes: Vec::new(),
@@ -86,17 +87,16 @@ impl Reader {
         Ok(waiting)
     }
 
-    /// Returns a member's agenda as `next` lists it beside these needs. The owner has only needs.
+    /// Returns a member's agenda as `next` lists it beside these needs.
     pub(super) fn agenda_beside(
         &self,
         needs: &[Need],
         member: &MemberName,
         open: &[ProposalView],
     ) -> Result<Agenda> {
-        let mut agenda = agenda_by_hand(&self.session, member, open)?;
-        let is_owner = self.session.charter()?.1.is_owner(member);
+        let mut agenda = self.session.agenda(member, open)?;
         let tasks = &mut agenda.tasks.shown;
-        tasks.retain(|task| !is_owner && !needs.iter().any(|need| task.is_covered_by(need)));
+        tasks.retain(|task| !task.is_covered_by(needs, &self.session, member));
         Ok(agenda)
     }
 }

@@ -8,10 +8,9 @@ use git_quorum_core::consensus::State;
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_repository::repo::objects::patch::Pathspecs;
 use git_quorum_team::changes::discussion::finding_state::TrackedFinding;
-use git_quorum_team::changes::refs::renewable::why_not_renewed;
+use git_quorum_team::changes::refs::renewable::{NotRenewable, why_not_renewed};
 use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::changes::standing::stopped::kind_for_person;
-use git_quorum_team::changes::versions::blocker::Blocker;
 use git_quorum_team::runtime::jobs::is_safe_to_check;
 use git_quorum_team::runtime::moment::Moment;
 use git_quorum_team::session::Session;
@@ -154,7 +153,7 @@ impl Survey {
             version: view.id,
             author: view.proposer.clone(),
             state: view.state,
-            blocker: view.status.blocker,
+            blocker: view.status.blocker(),
             kind_for_person: kind_for_person(session, view),
             paths: self.paths.get(&id).cloned().unwrap_or_default(),
             needs_outsider: sources.roster.leaves_to_outsiders(&view.status),
@@ -278,7 +277,7 @@ fn conflicting(
         let change = session.change_id(id);
         if !open.contains_key(&change)
             && session.loaded.current_version(id) == id
-            && why_not_renewed(session, id, None) == Some(Blocker::Conflict)
+            && why_not_renewed(session, id, None) == Some(NotRenewable::Conflict)
             && session.view_without_rivals(id)?.status.needs_turn()
         {
             found.insert(change);

@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use git_quorum_core::id::EntryId;
 use git_quorum_team::Session;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::proposal::ProposalView;
-use git_quorum_team::changes::versions::blocker::Blocker;
 
 /// How long a change is remembered after the last request about it.
 const REMEMBERED: Duration = Duration::from_secs(600);
@@ -147,7 +147,7 @@ impl Waiters {
 fn is_on_its_way(view: &ProposalView) -> bool {
     let status = &view.status;
     let waits_for_panel = matches!(
-        status.blocker,
+        status.blocker(),
         Some(
             Blocker::Reviews
                 | Blocker::Checks
@@ -160,7 +160,7 @@ fn is_on_its_way(view: &ProposalView) -> bool {
     );
     waits_for_panel
         && view.is_under_way()
-        && status.needs_person.is_none()
+        && status.standing.needs_person().is_none()
         && status.no_result.is_none()
 }
 

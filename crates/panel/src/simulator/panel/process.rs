@@ -12,8 +12,9 @@ use git_quorum_team::changes::discussion::finding_state::TrackedFinding;
 use git_quorum_team::changes::hazards::guards::HazardKind;
 use git_quorum_team::changes::messages::pause::paused_reviewers;
 use git_quorum_team::changes::refs::conflict_queue::ConflictQueue;
-use git_quorum_team::changes::standing::status::{ProposalState, Status};
-use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::changes::standing::blocker::Blocker;
+use git_quorum_team::changes::standing::rules::status_in_ledger;
+use git_quorum_team::changes::standing::status::ProposalState;
 use git_quorum_team::changes::versions::clearance::forge_state;
 use git_quorum_team::changes::versions::for_person::kind_for_person_in;
 use git_quorum_team::runtime::events::Event;
@@ -415,13 +416,13 @@ impl Disk {
         if was_merged_before(tally, id) {
             verdicts.retain(|_, reading| reading.rejects());
         }
-        let status = Status::in_ledger(tally, proposal, &report, state);
+        let status = status_in_ledger(tally, proposal, &report, state);
         Some(OpenChange {
             id,
             version,
             author: proposal.author.clone(),
             state,
-            blocker: status.blocker,
+            blocker: status.blocker(),
             kind_for_person: kind_for_person_in(tally, version, false),
             // The text of a simulated change is its path.
             paths: BTreeSet::from_iter(change.map(|it| it.text.clone())),

@@ -8,7 +8,8 @@ use git_quorum_repository::repo::{PANEL_KEY, remove_all};
 use git_quorum_team::background::lock;
 use git_quorum_team::file::{create_private_directory, directory_of};
 use git_quorum_team::session::published::{Geneses, not_published};
-use git_quorum_team::session::{Session, configured_member, pinned_ledger};
+use git_quorum_team::session::settings::configured_member;
+use git_quorum_team::session::{Session, pinned_ledger};
 use git_quorum_team::setup::settings::remember;
 use git_quorum_team::{Code, Error, Result};
 

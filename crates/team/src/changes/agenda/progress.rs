@@ -1,7 +1,6 @@
 //! How far a change has come, as its author needs to know it: landed, stopped, or still on its way.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::iter::once;
+use std::collections::BTreeSet;
 
 use git_quorum_audit::cherry_picks::tool_commits;
 use git_quorum_audit::provenance::Provenance;
@@ -15,7 +14,7 @@ use serde::Serialize;
 use crate::change_step::ChangeStep;
 use crate::changes::attention::{NeedKind, need_of_change, owner_of};
 use crate::changes::checks::failures::{failed_version, failures, signed_report};
-use crate::changes::checks::retry::{due_retries, is_retried, may_retry};
+use crate::changes::checks::retry::{is_retried, may_retry};
 use crate::changes::checks::test_result::{TestResult, test_results};
 use crate::changes::discussion::comments::last_review;
 use crate::changes::discussion::finding_state::{TrackedFinding, findings_of, held_approvals};
@@ -23,54 +22,18 @@ use crate::changes::discussion::findings::Finding;
 use crate::changes::discussion::objection::failure_text;
 use crate::changes::planning::proposal_step::next_step;
 use crate::changes::reading::cited_lines::CitedLine;
+use crate::changes::standing::blocker::Blocker;
 use crate::changes::standing::lost::lost_proposal;
 use crate::changes::standing::origins::Origins;
 use crate::changes::standing::outvotable::Outvotable;
-use crate::changes::standing::proposal::{ProposalState, ProposalView};
-use crate::changes::standing::stopped::{is_outdated, is_rejected_by_program, is_stopped};
-use crate::changes::versions::blocker::Blocker;
+use crate::changes::standing::proposal::ProposalView;
+use crate::changes::standing::stopped::is_stopped;
+use crate::changes::standing::value::Stage;
 use crate::changes::versions::clearance::why_stale;
-use crate::changes::versions::notices::is_disputed;
-use crate::changes::versions::replacements::replaced_unchanged;
 use crate::changes::workspace::commits::changes_below;
 use crate::logs::{FailureLog, LogName};
 use crate::session::Session;
-use crate::{Code, Result, hints};
-
-/// How far a change has come.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum Stage {
-    /// Its ref has it.
-    Landed,
-    /// A member rejects it.
-    Objection,
-    /// A check failed.
-    FailedCheck,
-    /// No program takes it further.
-    NeedsPerson,
-    /// Its ref or the change below it has moved on, and it must be proposed again.
-    Outdated,
-    /// It is withdrawn, or it is decided and cannot land.
-    Ended,
-    /// It waits for reviews, checks or its turn.
-    Pending,
-}
-
-impl Stage {
-    /// Returns the code of the answer. `None` for a success.
-    pub fn code(self) -> Option<Code> {
-        match self {
-            Self::Landed => None,
-            Self::Objection => Some(Code::Objected),
-            Self::FailedCheck => Some(Code::CheckFailed),
-            Self::NeedsPerson => Some(Code::NeedsPerson),
-            Self::Outdated => Some(Code::NotDescendant),
-            Self::Ended => Some(Code::NotDecided),
-            Self::Pending => Some(Code::Pending),
-        }
-    }
-}
+use crate::{Result, hints};
 
 /// A change, and what became of it.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -160,11 +123,8 @@ impl Progress {
             built_on = Some(Origins::of(session)?.label(lower));
         }
         let deciding = built_on.as_ref().unwrap_or(&proposal);
-        let reason = why_own_review(deciding).or(why_person(session, deciding)?);
-        let stage = match reason {
-            Some(_) => Stage::NeedsPerson,
-            None => stage_of(session, deciding),
-        };
+        let stage = deciding.status.stage();
+        let reason = why_person(session, deciding)?;
         let mut progress = Self {
             stage,
             reason,
@@ -196,7 +156,7 @@ impl Progress {
             }
             _ => progress.complaints = complaints(session, deciding)?,
         }
-        if stage == Stage::Outdated && deciding.status.blocker == Some(Blocker::Conflict) {
+        if stage == Stage::Outdated && deciding.status.blocker() == Some(Blocker::Conflict) {
             progress.conflict = lost_proposal(session, deciding, true).obstacle_in(deciding);
         }
         if stage == Stage::FailedCheck && built_on.is_none() {
@@ -238,7 +198,8 @@ impl Progress {
 
     /// Returns whether the author must read the change, because it has another member's work.
     pub fn awaits_own_review(&self) -> bool {
-        why_own_review(self.built_on.as_ref().unwrap_or(&self.proposal)).is_some()
+        let deciding = self.built_on.as_ref().unwrap_or(&self.proposal);
+        deciding.status.awaited_own_review().is_some()
     }
 
     /// Returns what the author does next. `None` after the landing.
@@ -247,12 +208,17 @@ impl Progress {
         let lower = self.built_on.as_ref().map(|it| it.change_id);
         match (self.stage, lower) {
             (Stage::Landed, _) => None,
-            _ if view.status.closed_by.is_some() => Some(ChangeStep::words(
+            _ if view.status.standing.closed_by().is_some() => Some(ChangeStep::words(
                 "stop working on this change, and do not propose it again",
             )),
             (Stage::Pending, _) => Some(ChangeStep::ProposeAndWait),
             (Stage::NeedsPerson, _) if self.awaits_own_review() => {
                 Some(ChangeStep::Review(lower.unwrap_or(view.change_id)))
+            }
+            (Stage::NeedsPerson, None) if view.state.is_decided() && !view.status.is_for_forge => {
+                Some(ChangeStep::words(
+                    "stop, and tell your user. Do not touch that working tree",
+                ))
             }
             (Stage::NeedsPerson, _) => Some(ChangeStep::Other(hints::ask_owner(
                 lower.unwrap_or(view.change_id),
@@ -295,7 +261,9 @@ fn change_waited_for(session: &Session, view: &ProposalView) -> Result<Option<Pr
             continue;
         }
         let lower = session.view(session.latest_version(id))?;
-        if !lower.state.is_open() && !lower.state.is_lost() {
+        if lower.status.standing.closed_by().is_some()
+            || !(lower.state.is_open() || lower.state.is_lost())
+        {
             return Ok(None);
         }
         if needs_author(&lower) {
@@ -314,30 +282,7 @@ fn is_repeatable(session: &Session, view: &ProposalView) -> bool {
     }
     let tally = &session.loaded.tally;
     let charter = tally.proposal(view.id).map(|it| it.charter);
-    view.status.blocker == Some(Blocker::Conflict) || charter != Some(tally.charter_in_force())
-}
-
-fn stage_of(session: &Session, view: &ProposalView) -> Stage {
-    match (view.state, view.status.blocker) {
-        (ProposalState::Landed | ProposalState::Contained, _) => Stage::Landed,
-        _ if view.status.closed_by.is_some() => Stage::Objection,
-        (_, Some(Blocker::FailedCheck)) if awaits_retry(session, view) => Stage::Pending,
-        (_, Some(Blocker::FailedCheck)) => Stage::FailedCheck,
-        // The panel hears the dispute, or leaves it to the owner.
-        _ if session.is_author_of_panel() && is_objection_disputed(session, view) => Stage::Pending,
-        (ProposalState::Rejected, _) => Stage::Objection,
-        (state, Some(Blocker::Objection)) if state.is_lost() || is_stopped(session, view) => {
-            Stage::Objection
-        }
-        _ if is_outdated(view) => Stage::Outdated,
-        _ if view.is_under_way() => Stage::Pending,
-        (_, Some(Blocker::Landing)) => Stage::Pending,
-        _ => Stage::Ended,
-    }
-}
-
-fn awaits_retry(session: &Session, view: &ProposalView) -> bool {
-    view.state.is_open() && !due_retries(&session.loaded.tally, view.id).is_empty()
+    view.status.blocker() == Some(Blocker::Conflict) || charter != Some(tally.charter_in_force())
 }
 
 /// Returns the commit on which a check has failed, unless the author's own commit contains it.
@@ -359,30 +304,19 @@ fn lacking_base(
     Ok(None)
 }
 
-/// Returns why an author must read her own change. `None` also if she must revise it anyway.
-fn why_own_review(view: &ProposalView) -> Option<String> {
-    if view.status.has_turn_of_author() {
-        return None;
-    }
-    let other = view.status.others_work?.short();
-    Some(format!(
-        "it has work of {other}, which you have not approved"
-    ))
-}
-
 /// Returns why no program takes a change further. `None` if one does, or if it is the author's turn.
 fn why_person(session: &Session, view: &ProposalView) -> Result<Option<String>> {
-    let notice = view.status.needs_person.clone();
-    let is_proposed = session.loaded.tally.proposal(view.id).is_some();
-    let (Some(owner), true) = (owner_of(session.charter()?.1), is_proposed) else {
-        return Ok(notice);
-    };
-    // Her other needs can arise while reviewers still read. A panel says when only she is missing.
-    Ok(match (need_of_change(session, owner, view)?, notice) {
-        (Some(need), None) if need.kind == NeedKind::Waive => Some(need.reason),
-        (Some(need), Some(_)) if need.kind == NeedKind::Approve => Some(need.reason),
-        (_, notice) => notice,
-    })
+    let status = &view.status;
+    // A panel only says that the owner is missing, and her need says what she must approve.
+    if status.standing.needs_person().is_some()
+        && status.awaited_own_review().is_none()
+        && let Some(owner) = owner_of(session.charter()?.1)
+        && let Some(need) = need_of_change(session, owner, view)?
+        && need.kind == NeedKind::Approve
+    {
+        return Ok(Some(need.reason));
+    }
+    Ok(status.why_author_must_stop())
 }
 
 fn has_silent_reviewer(session: &Session, view: &ProposalView) -> Result<bool> {
@@ -392,28 +326,6 @@ fn has_silent_reviewer(session: &Session, view: &ProposalView) -> Result<bool> {
     let mut holders = threshold.holders().map(|it| &it.name);
     Ok(holders
         .any(|it| *it != view.proposer && !held.contains(it) && tally.opinion(it, id).is_none()))
-}
-
-/// Returns whether the author disputes the rejection of a program, and the owner has not answered.
-fn is_objection_disputed(session: &Session, view: &ProposalView) -> bool {
-    let tally = &session.loaded.tally;
-    // A panel may not have repeated its rejection of a replaced proposal yet.
-    let proposals = Vec::from_iter(once(view.id).chain(replaced_unchanged(tally, view.id)));
-    let mut opinions = BTreeMap::new();
-    for opinion in proposals.iter().flat_map(|it| tally.opinions(*it)) {
-        opinions.entry(opinion.member.clone()).or_insert(opinion);
-    }
-    opinions.retain(|_, it| it.verdict == Verdict::Reject);
-    // A rejection by the person is her answer.
-    let is_of_person = |member| session.charter().is_ok_and(|it| it.1.may_override(member));
-    view.status.blocker == Some(Blocker::Objection)
-        && !opinions.keys().any(is_of_person)
-        && opinions
-            .values()
-            .any(|it| is_disputed(tally, view.change_id, it.entry))
-        && proposals
-            .iter()
-            .any(|it| is_rejected_by_program(session, *it))
 }
 
 /// Returns the change id of `reviewed`, unless it changes the same files in the same way as `id`.

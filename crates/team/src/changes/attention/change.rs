@@ -1,21 +1,20 @@
 //! What one change needs from the owner, according to its status and the ledger.
 
 use git_quorum_core::charter::{Charter, MemberName};
-use git_quorum_core::consensus::{ConditionKind, Need as Lack, ProposalReport, State};
+use git_quorum_core::consensus::ConditionKind;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 
 use super::need::{Need, NeedKind};
 use super::ruling::Ruling;
-use crate::changes::checks::no_result::could_not_check;
 use crate::changes::discussion::charter_difference::charter_difference;
 use crate::changes::discussion::comments::comments_on;
 use crate::changes::discussion::finding_state::{FindingState, findings_of, held_approvals};
+use crate::changes::standing::blocker::Blocker;
 use crate::changes::standing::proposal::ProposalView;
-use crate::changes::versions::blocker::Blocker;
+use crate::changes::standing::turn::Duty;
 use crate::changes::versions::clearance::objecting_owners;
-use crate::changes::versions::notices::is_disputed;
 use crate::session::Session;
 use crate::session::service::MAINTAINER_REQUIREMENT;
 use crate::session::witnesses::is_witness_name;
@@ -41,8 +40,10 @@ pub fn need_of_change(
     if view.subject.is_charter() {
         return Ok(change.charter());
     }
+    // One step settles the change, so she gets only the first that applies. No approval gets it past
+    // a check, and an override is also her approval.
     Ok(change
-        .waiver()?
+        .waiver()
         .or_else(|| change.overriding())
         .or_else(|| change.approval())
         .or_else(|| change.notice_of_panel())
@@ -74,66 +75,18 @@ impl Change<'_> {
         Some(self.need(NeedKind::Charter, reason, details, Some(ruling)))
     }
 
-    fn waiver(&self) -> Result<Option<Need>> {
-        let (session, view) = (self.session, self.view);
-        // A report must name the version that would land.
-        let tested = session.report(view.status.open_batch.unwrap_or(view.id))?;
-        let tally = &session.loaded.tally;
-        let results = tally
-            .versions(view.id)
-            .flat_map(|it| tally.check_results(it));
-        let mut failures: Vec<_> = results.filter(|it| !it.passed).collect();
-        let waivable = tested.conditions.iter().filter(|it| {
-            it.kind == ConditionKind::Check && !it.satisfied && it.missing.contains(self.owner)
-        });
-        // A check that has failed comes first.
-        let first = waivable
-            .filter_map(|it| it.name.clone())
-            .min_by_key(|name| failures.iter().all(|failure| failure.check != *name));
-        let has_failed = view.status.blocker == Some(Blocker::FailedCheck);
-        // A version that has lost its slot goes on as a renewal, once its failure is waived.
-        let can_go_on = tested.state == State::Open || (has_failed && view.state.is_open());
-        let (Some(check), true) = (first, can_go_on) else {
-            return Ok(None);
-        };
-        failures.retain(|failure| failure.check == check);
-        let reason = if let Some(notice) = could_not_check(&session.loaded.tally, view.id, &tested)
-        {
-            notice
-        } else if let Some(why) = self.notice_about_checks(&tested) {
-            why
-        } else if !has_failed {
-            return Ok(None);
-        } else if self.is_merge() {
-            format!("{check} fails on commits that the forge has already")
-        } else if failures
-            .iter()
-            .any(|it| is_disputed(&session.loaded.tally, view.change_id, it.entry))
-        {
-            format!("{check} fails, and the author disputes that")
-        } else {
-            return Ok(None);
-        };
+    fn waiver(&self) -> Option<Need> {
+        let mut own = self.view.status.tasks_of(self.owner);
+        let waiver = own.find_map(|duty| match duty {
+            Duty::Waive(waiver) => Some(waiver.clone()),
+            _ => None,
+        })?;
         let ruling = Ruling::Waive {
-            check,
-            version: tested.id,
+            check: waiver.check,
+            version: waiver.version,
         };
         let details = Vec::from_iter(self.last_word_of_author());
-        Ok(Some(self.need(
-            NeedKind::Waive,
-            reason,
-            details,
-            Some(ruling),
-        )))
-    }
-
-    /// Returns the notice on a pull request that lacks nothing but checks, such as late CI.
-    fn notice_about_checks(&self, report: &ProposalReport) -> Option<String> {
-        if self.view.status.request.is_some() && report.needs == Lack::Checks {
-            self.view.status.needs_person.clone()
-        } else {
-            None
-        }
+        Some(self.need(NeedKind::Waive, waiver.reason, details, Some(ruling)))
     }
 
     /// Returns the need for a notice on an approved forge proposal, such as one about a refused
@@ -142,7 +95,7 @@ impl Change<'_> {
         if !self.view.status.is_for_forge {
             return None;
         }
-        let reason = self.view.status.needs_person.clone()?;
+        let reason = self.view.status.standing.needs_person().cloned()?;
         let ruling = Ruling::Approve {
             overrides: false,
             seen: None,
@@ -152,10 +105,10 @@ impl Change<'_> {
 
     fn overriding(&self) -> Option<Need> {
         let status = &self.view.status;
-        let reason = match &status.needs_person {
+        let reason = match status.standing.needs_person() {
             Some(why) if !self.meets_approval_rule() => why.clone(),
             // Nobody revises what the forge has.
-            _ if self.is_merge() && status.blocker == Some(Blocker::Objection) => {
+            _ if self.is_merge() && status.blocker() == Some(Blocker::Objection) => {
                 "a reviewer objects to commits that the forge has already".to_owned()
             }
             _ => return None,

@@ -16,9 +16,10 @@ use git_quorum_repository::hint::Hint;
 
 use super::forge::branches::ForgeBranchView;
 use crate::changes::forge::branches::forge_branches;
-use crate::changes::standing::dormant::Dormant;
-use crate::changes::standing::lists::lost_changes;
+use crate::changes::planning::proposal_step::step_to_unblock;
+use crate::changes::standing::lists::held_up_changes;
 use crate::changes::standing::proposal::ProposalView;
+use crate::changes::standing::turn::Duty;
 use crate::session::Session;
 use crate::session::service::OWNER_MEMBER;
 use crate::{Result, configured_owner};
@@ -47,9 +48,9 @@ pub fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Result<Vec<N
         return Ok(Vec::new());
     };
     let mut needs = Vec::new();
-    let rejected = lost_changes(session, usize::MAX, Dormant::Hidden, |_| true)?.shown;
-    for view in open.iter().chain(&rejected) {
+    for view in open.iter().chain(&held_up_changes(session)?) {
         needs.extend(need_of_change(session, owner, view)?);
+        needs.extend(need_to_unblock(session, owner, view));
     }
     needs.extend(forge_branches(session)?.iter().filter_map(need_of_branch));
     let paused = session.paused_reviewers();
@@ -66,6 +67,19 @@ pub fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Result<Vec<N
     }
     needs.sort_by_key(|need| need.kind);
     Ok(needs)
+}
+
+/// Returns the need to remove what keeps another party from acting on a change.
+fn need_to_unblock(session: &Session, owner: &MemberName, view: &ProposalView) -> Option<Need> {
+    let impediment = view.status.tasks_of(owner).find_map(|duty| match duty {
+        Duty::Unblock(impediment) => Some(impediment),
+        _ => None,
+    })?;
+    let hint = step_to_unblock(session, view.change_id, impediment).hint();
+    Some(Need {
+        change_id: Some(view.change_id),
+        ..Need::with_hint(NeedKind::Unblock, &view.title, &impediment.reason(), hint)
+    })
 }
 
 fn need_of_branch(branch: &ForgeBranchView) -> Option<Need> {

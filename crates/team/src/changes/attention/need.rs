@@ -58,6 +58,8 @@ pub enum NeedKind {
     Override,
     /// A check has no result on a change, or its author disputes the failure.
     Waive,
+    /// The party that has the turn on a change cannot act, such as an agent that has ended.
+    Unblock,
     /// The forge lacks what has landed.
     Mirror,
     /// Commits reached the forge another way, and a change merges them.

@@ -7,7 +7,7 @@ use std::fmt;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ProposalReport, Tally};
 use git_quorum_core::id::{Digest, EntryId};
-use git_quorum_core::ledger::{Comment, Statement};
+use git_quorum_core::ledger::{Comment, Entry, Statement};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Lacking, NotFetched, Obstacle};
 use serde_json::json;
@@ -196,12 +196,14 @@ fn says_the_same(old: &str, new: &str) -> bool {
 
 /// Returns the latest notice on a change by a holder that has still not reported on `tested`, which is
 /// its latest version or its batch.
-pub(crate) fn could_not_check(
-    tally: &Tally,
+pub(crate) fn last_notice<'a>(
+    tally: &'a Tally,
     id: EntryId,
     tested: &ProposalReport,
-) -> Option<String> {
-    let comments = tally.versions(id).flat_map(|it| tally.comments(it));
+) -> Option<(&'a Entry, &'a Comment)> {
+    let comments = tally
+        .versions(id)
+        .flat_map(|version| tally.comments(version));
     let notices = comments.filter(|(entry, comment)| {
         matches!(Notice::parse(&comment.text),
             Some(Notice::CouldNotCheck { tested: named, .. }) if named == tested.id)
@@ -210,10 +212,16 @@ pub(crate) fn could_not_check(
                 .iter()
                 .any(|due| due.holders.contains(&entry.member))
     });
-    let (entry, notice) = notices.max_by_key(|(entry, _)| entry.seq)?;
-    Some(format!(
-        "{} {}",
-        entry.member,
-        start_of(&notice.text, REASON)
-    ))
+    notices.max_by_key(|(entry, _)| entry.seq)
+}
+
+/// Returns that notice as a sentence about its member.
+pub(crate) fn could_not_check(
+    tally: &Tally,
+    id: EntryId,
+    tested: &ProposalReport,
+) -> Option<String> {
+    let (entry, notice) = last_notice(tally, id, tested)?;
+    let cause = start_of(&notice.text, REASON);
+    Some(format!("{} {cause}", entry.member))
 }

@@ -389,14 +389,12 @@ fn count(text: &[&[u8]], lines: &[&[u8]]) -> usize {
     text.windows(lines.len()).filter(|it| *it == lines).count()
 }
 
-impl Session {
-    /// Returns the findings in the standing rejections of a change, without the dismissed ones.
-    pub fn findings(&self, id: EntryId) -> Vec<SignedFinding> {
-        let dismissed = dismissed_in(&self.loaded.tally, id);
-        let mut findings = findings_in(self, id, |verdict| verdict == Verdict::Reject);
-        findings.retain(|it| !dismissed.contains(&it.finding));
-        findings
-    }
+/// Returns the findings in the standing rejections of a change, without the dismissed ones.
+pub fn standing_findings(session: &Session, id: EntryId) -> Vec<SignedFinding> {
+    let dismissed = dismissed_in(&session.loaded.tally, id);
+    let mut findings = findings_in(session, id, |verdict| verdict == Verdict::Reject);
+    findings.retain(|it| !dismissed.contains(&it.finding));
+    findings
 }
 
 /// Returns the findings of one change that a person has dismissed.

@@ -22,7 +22,7 @@ use crate::session::blocked_landing::{TriedMove, reason, record_failed_moves};
 use crate::session::host_answers::{HostAnswer, HostAnswers};
 use crate::session::participant::Participant;
 use crate::session::remote::{PUSH_TRIES, PushReply};
-use crate::session::speaker::team_author;
+use crate::session::settings::team_author;
 use crate::{Code, hints};
 
 /// Refs that were moved.

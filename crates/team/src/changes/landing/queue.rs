@@ -13,11 +13,11 @@ use serde::Serialize;
 use crate::answer::Answer;
 use crate::changes::refs::known_queue::known_queue;
 use crate::changes::refs::renewable::has_commits_for;
+use crate::changes::standing::blocker::Blocker;
 use crate::changes::standing::dormant::Dormant;
 use crate::changes::standing::lists::lost_changes;
 use crate::changes::standing::origins::Origins;
 use crate::changes::standing::proposal::ProposalView;
-use crate::changes::versions::blocker::Blocker;
 use crate::changes::versions::stacks::is_below;
 use crate::error::Result;
 use crate::list::Bounded;
@@ -121,7 +121,7 @@ fn next_batch(session: &Session, name: &RefName, changes: &[ProposalView]) -> Re
     };
     let queued = changes
         .iter()
-        .filter(|it| it.status.blocker == Some(Blocker::Queue));
+        .filter(|it| it.status.blocker() == Some(Blocker::Queue));
     let mut waiting: Vec<_> = queued.map(|proposal| proposal.change_id).collect();
     waiting.retain(|id| has_commits_for(session, *id, &slot));
     waiting.sort_by_cached_key(|id| tally.age(*id));
@@ -177,7 +177,7 @@ fn queued_changes(
 
 /// Returns the rank of a change in the queue. Lower numbers come first.
 fn turn(proposal: &ProposalView) -> usize {
-    match proposal.status.blocker {
+    match proposal.status.blocker() {
         Some(Blocker::Landing | Blocker::Merge) => 0,
         Some(Blocker::Votes) => 1,
         _ if !proposal.parts.is_empty() => 2,

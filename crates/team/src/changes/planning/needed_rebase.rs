@@ -14,7 +14,7 @@ use crate::changes::refs::renewable::next_move;
 use crate::changes::standing::lost::lost_proposal;
 use crate::changes::standing::origins::Origins;
 use crate::changes::standing::proposal::ProposalView;
-use crate::changes::standing::status::Duty;
+use crate::changes::standing::turn::Duty;
 use crate::changes::standing::way_back::rebase_of_stack;
 use crate::changes::workspace::stack_files::StackFiles;
 use crate::{Code, Error, Result, Session};
@@ -30,9 +30,9 @@ pub fn needed_rebase(session: &Session, view: &ProposalView) -> Option<NeededReb
     let status = &view.status;
     if !view.state.is_lost()
         || status.is_for_forge
-        || status.is_closed
+        || status.has_lost_author
         || status.waits_for_turn()
-        || status.due_from(&Duty::Revise).next().is_some()
+        || status.is_due(&Duty::Revise)
     {
         return None;
     }

@@ -2,8 +2,9 @@
 
 use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::consensus::Need;
-use git_quorum_core::id::Oid;
+use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::hint::Hint;
+use git_quorum_repository::quote::shell_path;
 
 use super::branch::Branch;
 use super::needed_rebase::needed_rebase;
@@ -11,52 +12,59 @@ use super::way_to_change::{Location, acts_on_head, locate, needs_branch, step_at
 use crate::change_step::{ChangeStep, Repeat, Replacement};
 use crate::changes::discussion::former_members::present_name;
 use crate::changes::refs::bypass::bypass_at;
-use crate::changes::standing::check_steps::step_to_run;
+use crate::changes::standing::blocker::Blocker;
 use crate::changes::standing::lost::lost_proposal;
+use crate::changes::standing::origins::Origins;
 use crate::changes::standing::proposal::ProposalView;
-use crate::changes::standing::status::Duty;
-use crate::changes::versions::blocker::Blocker;
-use crate::session::host_answers::HostAnswers;
-use crate::session::watch_mark::{Mark, is_watching};
-use crate::session::watch_report::is_failing;
-use crate::session::{Session, usual_remote};
+use crate::changes::standing::turn::{Actor, Duty, Impediment};
+use crate::changes::standing::value::Standing;
+use crate::changes::versions::proposal_state::ProposalState;
+use crate::session::Session;
 use crate::{Result, hints};
-
-/// The setting that says that a landing account moves protected refs.
-pub const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
 
 pub(crate) fn next_step(
     session: &Session,
     proposal: &ProposalView,
     member: Option<&MemberName>,
 ) -> Option<ChangeStep> {
-    if proposal.status.closed_by.is_some() && member == Some(&proposal.proposer) {
-        return Some(ChangeStep::Withdraw(proposal.change_id));
+    let id = proposal.change_id;
+    if proposal.status.standing.closed_by().is_some() {
+        let may_withdraw =
+            member == Some(&proposal.proposer) && proposal.state != ProposalState::Withdrawn;
+        return may_withdraw.then_some(ChangeStep::Withdraw(id));
     }
     let step = usual_step(session, proposal, member)?;
-    if member.is_some_and(|it| is_left_to_watcher(session, &step, it)) {
-        let wait = format!("git quorum wait {}", proposal.change_id.short());
-        return Some(ChangeStep::after(
-            "your watcher does the rest; to wait for it",
-            &wait,
-        ));
+    if let Some(words) = left_to_watcher(proposal, &step, member) {
+        let wait = format!("git quorum wait {}", id.short());
+        return Some(ChangeStep::after(words, &wait));
     }
     Some(for_own_branch(session, step, proposal, member))
 }
 
-/// Returns whether a running watcher of the member takes this step for her.
-pub(crate) fn is_left_to_watcher(
-    session: &Session,
+/// Says that a running watcher takes this step. `None` if none does.
+fn left_to_watcher(
+    proposal: &ProposalView,
     step: &ChangeStep,
-    member: &MemberName,
-) -> bool {
-    let mark = match step {
-        ChangeStep::Sync => Mark::Exchanges,
-        ChangeStep::Land(_) => Mark::Lands,
-        _ => return false,
-    };
-    // If the watcher fails, the command shows why.
-    is_watching(&session.repo, member, mark) && !is_failing(&session.repo, member)
+    member: Option<&MemberName>,
+) -> Option<&'static str> {
+    for turn in &proposal.status.turns {
+        if turn.actor != Actor::Watcher {
+            continue;
+        }
+        let is_own = member == Some(&turn.member);
+        match (step, &turn.duty) {
+            (ChangeStep::Sync, Duty::Vote | Duty::Renew) | (ChangeStep::Land(_), Duty::Land)
+                if is_own =>
+            {
+                return Some("your watcher does the rest; to wait for it");
+            }
+            (ChangeStep::Land(_), Duty::Land) => {
+                return Some("a watcher of this clone lands it; to wait for that");
+            }
+            _ => {}
+        }
+    }
+    None
 }
 
 /// Makes a step of an author act on her change, and on no other work. If the change is checked
@@ -147,56 +155,97 @@ fn catch_up_step(
     Ok(ChangeStep::CatchUp { onto, after })
 }
 
+/// Returns the member's own step, and otherwise what she can do about the turn of others.
 fn usual_step(
     session: &Session,
     proposal: &ProposalView,
     member: Option<&MemberName>,
 ) -> Option<ChangeStep> {
-    let (id, status) = (proposal.change_id, &proposal.status);
+    let id = proposal.change_id;
+    let status = &proposal.status;
+    let is_author = member == Some(&proposal.proposer);
+    // Nothing else moves until she has removed what is in the way.
+    let mut own_tasks = member.into_iter().flat_map(|own| status.tasks_of(own));
+    if let Some(Duty::Unblock(impediment)) = own_tasks.next() {
+        return Some(step_to_unblock(session, id, impediment));
+    }
     if let Some(stack) = &status.stack
         && (!stack.is_public || stack.obstacle.is_some())
     {
-        if stack.is_public && member != Some(&proposal.proposer) {
+        if stack.is_public && !is_author {
             return Some(ChangeStep::Status(stack.waits_for));
         }
         return Some(stack.step.clone());
     }
-    if status.blocker == Some(Blocker::Person) && member == Some(&proposal.proposer) {
+    if status.standing.needs_person().is_some() && is_author {
         return Some(ChangeStep::Other(hints::ask_owner(id)));
     }
-    let has_open_reviews = status.due_from(&Duty::Review).next().is_some();
+    let has_open_reviews = status.is_due(&Duty::Review);
     if let Some(member) = member {
         for duty in status.duties_of(member) {
-            let waits_for_reviews = match duty {
-                Duty::Check { .. } => has_open_reviews,
+            let can_wait = match duty {
+                // A rejection would make the run useless, and a watcher may run it anyway.
+                Duty::Check { .. } => {
+                    has_open_reviews || status.tasks_of(member).all(|task| task != duty)
+                }
                 Duty::Revise => session.outvotable(proposal).is_some(),
                 _ => false,
             };
-            if !waits_for_reviews && let Some(step) = step_for(session, proposal, member, duty) {
-                return Some(step);
+            if !can_wait {
+                return Some(step_for(session, proposal, member, duty));
             }
         }
     }
-    let Some(blocker) = status.blocker else {
-        return status.replaced_by.map(hints::show).map(ChangeStep::Other);
-    };
-    match blocker {
+    match status.standing {
+        _ if status.standing.has_ended() => {
+            status.replaced_by.map(hints::show).map(ChangeStep::Other)
+        }
+        // Its author has had her step above, and nobody else can wait for a lost change.
         _ if status.state.is_lost() => None,
         _ if status.waits_for_author() => Some(after_objection(session, proposal, member)),
-        Blocker::FailedCheck => Some(after_objection(session, proposal, member)),
-        Blocker::Landing if !should_land(session, proposal) => None,
-        Blocker::Landing if status.lands_directly => Some(ChangeStep::Land(Some(id))),
-        Blocker::Landing => Some(ChangeStep::Land(None)),
-        Blocker::CannotLand => step_when_stuck(session, proposal.subject.ref_name()?),
-        Blocker::Checks => Some(ChangeStep::OthersCheck(id)),
-        Blocker::Stack if status.lacks.0 == Need::Checks => Some(ChangeStep::OthersCheck(id)),
-        Blocker::Stack if !has_open_reviews => Some(ChangeStep::OthersSync(id)),
-        // No member's sync helps a forge proposal, so the advice is only to wait.
-        Blocker::Votes | Blocker::Request | Blocker::Merge if status.is_for_forge => {
+        Standing::FailedCheck { .. } => Some(after_objection(session, proposal, member)),
+        Standing::Landing { .. } if !should_land(proposal) => None,
+        Standing::Landing { is_direct } => Some(ChangeStep::Land(is_direct.then_some(id))),
+        Standing::CannotLand => step_when_stuck(session, proposal.subject.ref_name()?),
+        Standing::Checks => Some(ChangeStep::OthersCheck(id)),
+        Standing::Stacked { .. } if status.lacks.0 == Need::Checks => {
             Some(ChangeStep::OthersCheck(id))
         }
-        Blocker::Votes | Blocker::Queue | Blocker::Batch => Some(ChangeStep::OthersSync(id)),
+        Standing::Stacked { .. } if !has_open_reviews => Some(ChangeStep::OthersSync(id)),
+        // No member's sync helps a forge proposal, so the advice is only to wait.
+        Standing::Votes | Standing::Request | Standing::Merge if status.is_for_forge => {
+            Some(ChangeStep::OthersCheck(id))
+        }
+        Standing::Votes | Standing::Queued | Standing::Batched => Some(ChangeStep::OthersSync(id)),
         _ => Some(ChangeStep::OthersReview(id)),
+    }
+}
+
+/// Returns the step by which a person removes what keeps another party from acting on a change.
+pub(crate) fn step_to_unblock(
+    session: &Session,
+    change: EntryId,
+    impediment: &Impediment,
+) -> ChangeStep {
+    let show = ChangeStep::Other(hints::show(change));
+    match impediment {
+        Impediment::WatcherStopped(_) => ChangeStep::Other(Hint::command(hints::START_WATCHER)),
+        Impediment::AgentGone => {
+            // If the records cannot be read, `next` reports that to the agent.
+            let origins = Origins::of(session).unwrap_or_default();
+            let command = match origins.other_worktree(change) {
+                Some(worktree) => format!("git -C {} quorum next", shell_path(worktree)),
+                None => "git quorum next".to_owned(),
+            };
+            ChangeStep::after("give an agent the task that this prints", command)
+        }
+        Impediment::WorkingTree(blocked) => ChangeStep::Other(blocked.hint.clone()),
+        Impediment::RefMoved(name) => step_when_stuck(session, name).unwrap_or(show),
+        Impediment::NoResult(_) => ChangeStep::after(
+            "if the branch is red, have an agent propose a fix; otherwise repair the tester. For \
+             the details",
+            hints::show(change).text,
+        ),
     }
 }
 
@@ -220,23 +269,23 @@ pub(super) fn step_when_stuck(session: &Session, name: &RefName) -> Option<Chang
     })
 }
 
-/// Returns the step by which a member does a duty. `None` if she is not asked to do it herself.
+/// Returns the step by which a member does a duty.
 pub(crate) fn step_for(
     session: &Session,
     proposal: &ProposalView,
     member: &MemberName,
     duty: &Duty,
-) -> Option<ChangeStep> {
+) -> ChangeStep {
     let id = proposal.change_id;
-    let step = match duty.clone() {
-        Duty::Revise if proposal.status.needs_person.is_some() => {
+    match duty.clone() {
+        Duty::Revise if proposal.status.standing.needs_person().is_some() => {
             ChangeStep::Other(hints::ask_owner(id))
         }
         Duty::Revise if *member != proposal.proposer => {
             after_objection(session, proposal, Some(member))
         }
         Duty::Revise | Duty::ProposeAgain
-            if proposal.state.is_lost() || proposal.status.blocker == Some(Blocker::Conflict) =>
+            if proposal.state.is_lost() || proposal.status.blocker() == Some(Blocker::Conflict) =>
         {
             match needed_rebase(session, proposal) {
                 Some(rebase) => rebase.step,
@@ -245,40 +294,24 @@ pub(crate) fn step_for(
         }
         Duty::Revise | Duty::ProposeAgain => after_objection(session, proposal, Some(member)),
         Duty::Review => ChangeStep::Review(id),
-        Duty::Check {
+        // A command runs on the latest version, and a report by hand is about the one that she has seen.
+        Duty::Check { name, has_command } => ChangeStep::Check {
+            proposal: if has_command { id } else { proposal.id },
             name,
-            has_command: false,
-        } => ChangeStep::Check {
-            proposal: proposal.id,
-            name,
-            has_command: false,
+            has_command,
         },
-        Duty::Check { name, .. } => step_to_run(session, proposal, member, name)?,
         Duty::Vote | Duty::Renew => ChangeStep::Sync,
-    };
-    Some(step)
+        Duty::Land => ChangeStep::Land(None),
+        // Agents run the command that they are shown. So this is no waiver.
+        Duty::Waive(_) => ChangeStep::Other(hints::show(id)),
+        Duty::Unblock(impediment) => step_to_unblock(session, id, &impediment),
+    }
 }
 
-/// Whether the user of this clone may land. Where a landing account lands, the host refuses
-/// everybody else. A panel elsewhere lands behind its own gate.
-pub(crate) fn may_land(session: &Session) -> bool {
-    // If the setting cannot be read, a landing is tried, and the host has the last word.
-    !session.repo.is_on(LANDING_ACCOUNT_KEY).unwrap_or(false) && !session.has_panel_elsewhere()
-}
-
-/// Returns whether a proposal waits to land, and nobody else is known to do that.
-pub(crate) fn should_land(session: &Session, proposal: &ProposalView) -> bool {
-    if proposal.status.blocker != Some(Blocker::Landing) || !may_land(session) {
-        return false;
-    }
-    // If the remote or the ref cannot be read, `land` reports the cause.
-    if let Some(name) = proposal.subject.ref_name()
-        && let Ok(Some(remote)) = usual_remote(&session.repo)
-        && let Ok(value) = session.ref_value(name.as_str())
-    {
-        return !HostAnswers::of(session, &remote).is_reserved(name, value);
-    }
-    true
+/// Returns whether a proposal waits to land, and that is up to this clone.
+pub(crate) fn should_land(proposal: &ProposalView) -> bool {
+    let mut turns = proposal.status.turns.iter();
+    turns.any(|turn| turn.duty == Duty::Land && turn.via.is_none() && turn.actor != Actor::Other)
 }
 
 /// What to do about an objection that a new version of the proposal has to answer. `member` is

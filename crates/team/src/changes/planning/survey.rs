@@ -15,10 +15,10 @@ use super::own_commits::{commits_made_here, has_proposed_first, is_by_another};
 use super::plan::{Change, Health, Role, Situation, Title, Top, Traces};
 use super::propose_request::{Propose, Target};
 use crate::changes::discussion::former_members::has_lost_its_author;
+use crate::changes::standing::blocker::Blocker;
 use crate::changes::standing::origins::Origins;
 use crate::changes::standing::proposal::ProposalView;
-use crate::changes::standing::stopped::{is_outdated, is_stopped};
-use crate::changes::versions::blocker::Blocker;
+use crate::changes::standing::stopped::is_stopped;
 use crate::changes::versions::replacements::replaced_changes;
 use crate::changes::versions::stacks::withdrawn_below;
 use crate::changes::workspace::commits::{changes_below, last_commit_in, rebased_commits};
@@ -448,7 +448,7 @@ impl<'a> Survey<'a> {
         let session = self.session;
         let status = &view.status;
         let is_stuck = match &status.stack {
-            None => is_outdated(view),
+            None => view.status.is_outdated(),
             // While a change below it is stuck, nothing says whether these can be outvoted.
             Some(stack) if stack.is_public => {
                 stack.obstacle.is_some() && !view.rejections.is_empty()
@@ -462,7 +462,7 @@ impl<'a> Survey<'a> {
             cannot_land: is_stuck || status.waits_for_author() || is_stopped(session, view),
             is_criticised: !view.rejections.is_empty()
                 || matches!(
-                    status.blocker,
+                    status.blocker(),
                     Some(Blocker::Objection | Blocker::FailedCheck)
                 ),
             has_lost_lower: withdrawn_below(&session.loaded.tally, view.change_id).is_some(),

@@ -187,7 +187,7 @@ pub(crate) fn step_at(
     let id = change.change_id.short();
     match location {
         Location::Branch(branch) => Way {
-            session: session,
+            session,
             branch,
             change,
         }
@@ -205,15 +205,20 @@ pub(crate) fn step_at(
                 return Ok(ChangeStep::Other(hints::show(change.change_id)));
             };
             // Every worktree gets the same name, so only one of them can take the change.
-            let command = format!(
-                "git switch -c {TAKEN_OVER}{id} {commit} && {}",
-                propose_command(session, None, Some(change.change_id))
-            );
-            let words = format!(
-                "no branch has it any more, so take it over, and go on there\n\
-                 if you no longer want it: git quorum withdraw {id}"
-            );
-            Ok(ChangeStep::after(&words, &command))
+            let switch = format!("git switch -c {TAKEN_OVER}{id} {commit}");
+            let propose = propose_command(session, None, Some(change.change_id));
+            let give_up = format!("if you no longer want it: git quorum withdraw {id}");
+            // Proposing at once would bring back the very patch that was rejected, or that fails.
+            if matches!(&step, ChangeStep::Repeat(repeat) if repeat.with == Replacement::Revised) {
+                let words = format!(
+                    "no branch has it any more, so take it over\n\
+                     commit the fix there, and then run: {propose}\n{give_up}"
+                );
+                return Ok(ChangeStep::after(&words, switch));
+            }
+            let words =
+                format!("no branch has it any more, so take it over, and go on there\n{give_up}");
+            Ok(ChangeStep::after(&words, format!("{switch} && {propose}")))
         }
         Location::Nowhere => Ok(step),
     }

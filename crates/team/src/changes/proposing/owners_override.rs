@@ -6,7 +6,8 @@ use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::Repo;
 
 use super::proposed_value::override_own;
-use crate::session::{Session, configured_member};
+use crate::session::Session;
+use crate::session::settings::configured_member;
 use crate::{Code, Context, Error, Result, WriteOptions, Writer, configured_owner};
 
 /// The owner, with her key open.

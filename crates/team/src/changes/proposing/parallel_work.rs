@@ -5,13 +5,14 @@ use git_quorum_core::id::{EntryId, Oid};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::changes::agenda::progress::{Progress, Stage};
+use crate::changes::agenda::progress::Progress;
 use crate::changes::planning::branch::Branch;
 use crate::changes::planning::implied_ref::implied_ref;
 use crate::changes::planning::propose_request::Target;
 use crate::changes::standing::origins::Origins;
 use crate::changes::standing::private_stack::stacked_changes;
 use crate::changes::standing::proposal::ProposalView;
+use crate::changes::standing::value::Stage;
 use crate::excerpt::clipped;
 use crate::{Bounded, Result, Session};
 

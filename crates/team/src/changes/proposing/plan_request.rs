@@ -15,7 +15,6 @@ use crate::changes::planning::squash::title_of;
 use crate::changes::planning::survey::{Findings, Survey};
 use crate::changes::refs::known_queue::ask_for_queue;
 use crate::changes::standing::proposal::ProposalView;
-use crate::changes::standing::stopped::is_outdated;
 use crate::changes::versions::replacements::replaced_changes;
 use crate::changes::workspace::squash_text::without_skip_ci;
 
@@ -130,7 +129,7 @@ impl Survey<'_> {
         Ok(corrects_title
             || corrects_text
             || ends_wait_in_stack
-            || is_outdated(view)
+            || view.status.is_outdated()
             || (self.has_caught_up(view)? && has_failure(session, view)))
     }
 

@@ -30,10 +30,10 @@ use crate::answer::Answer;
 use crate::changes::checks::earlier_failures::earlier_failures;
 use crate::changes::discussion::shown_rejections::ShownRejections;
 use crate::changes::discussion::threads::{Thread, threads};
+use crate::changes::standing::blocker::Blocker;
 use crate::changes::standing::conflicts::conflicts_with_open_changes;
 use crate::changes::standing::proposal::ProposalView;
-use crate::changes::standing::status::Duty;
-use crate::changes::versions::blocker::Blocker;
+use crate::changes::standing::turn::Duty;
 use crate::changes::versions::replacements::{commented_before, judged_before, replaced_changes};
 use crate::changes::workspace::commits::has_commit_of;
 use crate::list::{Bounded, SHOWN};
@@ -480,7 +480,7 @@ fn patch_for(
 /// Returns whether a member wrote, approved or rejected a change, and is not asked to judge it now.
 fn knows_version(session: &Session, proposal: &ProposalView, member: &MemberName) -> bool {
     // An owner reads in the clone of the member that her agents share.
-    let is_asked = proposal.status.blocker == Some(Blocker::Person)
+    let is_asked = proposal.status.blocker() == Some(Blocker::Person)
         || proposal
             .status
             .due_from(&Duty::Review)

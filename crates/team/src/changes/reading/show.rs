@@ -11,7 +11,6 @@ use git_quorum_core::ledger::{Round, Statement};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::store::BindingError;
 use git_quorum_repository::time::rfc3339;
-use git_quorum_repository::wording::charter_changes;
 use schemars::JsonSchema;
 use serde::Serialize;
 

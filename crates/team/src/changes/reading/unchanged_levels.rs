@@ -9,7 +9,7 @@ use git_quorum_repository::repo::objects::patch::Pathspecs;
 use super::diff::patch_of;
 use crate::Result;
 use crate::changes::standing::proposal::ProposalView;
-use crate::changes::standing::status::Duty;
+use crate::changes::standing::turn::Duty;
 use crate::changes::versions::replacements::judged_before;
 use crate::session::Session;
 

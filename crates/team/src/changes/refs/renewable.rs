@@ -10,9 +10,19 @@ use git_quorum_repository::store::{
     Carrier, Carrying, Claim, FileConflict, Fit, charter_in_force, has_effect, lacks_edits,
 };
 
-use crate::changes::versions::blocker::Blocker;
 use crate::error::Error;
 use crate::session::Session;
+
+/// Why no tool carries a proposal to the latest decision.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum NotRenewable {
+    /// It conflicts with a change that was decided first.
+    Conflict,
+    /// The charter now asks it to cite a decided answer.
+    MissingAnswer,
+    /// The rules permit no renewal on the ref's present value.
+    Outdated,
+}
 
 /// What the next proposal about a ref builds on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,13 +65,13 @@ impl Session {
 /// Returns what keeps a proposal from being carried to the latest decision. `None` if tools
 /// carry it when its turn comes. `value` is the value of its ref. Missing commits count as free
 /// of conflicts.
-pub fn why_not_renewed(session: &Session, id: EntryId, value: Option<Oid>) -> Option<Blocker> {
+pub fn why_not_renewed(session: &Session, id: EntryId, value: Option<Oid>) -> Option<NotRenewable> {
     let tally = &session.loaded.tally;
     let Some(slot) = tally.slot_for_renewal(id) else {
-        return Some(Blocker::Outdated);
+        return Some(NotRenewable::Outdated);
     };
     let Some(base) = tally.ref_change(slot.base).filter(|base| base.to.is_some()) else {
-        return Some(Blocker::Outdated);
+        return Some(NotRenewable::Outdated);
     };
     // If somebody moved the ref around the gate, people must look at what it holds.
     let as_decided = NextMove {
@@ -69,17 +79,17 @@ pub fn why_not_renewed(session: &Session, id: EntryId, value: Option<Oid>) -> Op
         from: base.to,
     };
     if lacks_answer_for(session, id).is_some() {
-        return Some(Blocker::MissingAnswer);
+        return Some(NotRenewable::MissingAnswer);
     }
     let fit = fit(session, id, slot.base);
     if fit == Some(Fit::Conflicts) {
-        Some(Blocker::Conflict)
+        Some(NotRenewable::Conflict)
     } else if next_move(tally, &base.name, value) != Some(as_decided)
         || matches!(history_permits_renewal(session, id, base), Ok(false))
         || has_nothing_left(session, fit)
         || !session.loaded.dates_permit_renewal(id, base.to)
     {
-        Some(Blocker::Outdated)
+        Some(NotRenewable::Outdated)
     } else {
         None
     }

@@ -19,8 +19,8 @@ use crate::change_step::ChangeStep;
 use crate::changes::checks::by_hand::is_waiver;
 use crate::changes::checks::retry::SECOND_RUN;
 use crate::changes::planning::proposal_step::{after_objection, next_step};
+use crate::changes::standing::blocker::Blocker;
 use crate::changes::standing::proposal::ProposalView;
-use crate::changes::versions::blocker::Blocker;
 use crate::changes::versions::open::can_go_on;
 use crate::error::{Error, Result};
 use crate::session::Session;
@@ -115,7 +115,7 @@ fn step_after_failure(writer: &Writer, proposal: &ProposalView) -> Option<Hint> 
     let session = writer.session();
     let member = Some(writer.member());
     let step = match next_step(session, proposal, member)? {
-        ChangeStep::Review(id) | ChangeStep::OthersReview(id) => match proposal.status.blocker {
+        ChangeStep::Review(id) | ChangeStep::OthersReview(id) => match proposal.status.blocker() {
             Some(Blocker::FailedCheck) => after_objection(session, proposal, member),
             _ => ChangeStep::OthersCheck(id),
         },

@@ -1,54 +1,14 @@
-//! Which checks a member is asked to run herself, and with which command. No such step runs code with
-//! less protection than her watcher does (ADR 0060).
+//! Says why a member is not asked to run a check. No step runs code with less protection than her
+//! watcher does (ADR 0060).
 
 use git_quorum_core::charter::MemberName;
 
 use super::proposal::ProposalView;
-use super::status::Duty;
-use crate::change_step::ChangeStep;
+use super::turn::Duty;
 use crate::changes::versions::stacks::is_approved;
 use crate::note::Note;
 use crate::session::Session;
 use crate::session::test_settings::{UNCONFINED_TESTS, has_approvals_of_quorum, watcher_refuses};
-use crate::session::watch_mark::{GivenUp, Mark, is_watching};
-
-/// Returns the step that runs the command of the charter. `None` if the member's watcher runs it, or
-/// would refuse to.
-pub(crate) fn step_to_run(
-    session: &Session,
-    view: &ProposalView,
-    member: &MemberName,
-    name: MemberName,
-) -> Option<ChangeStep> {
-    let is_left_to_watcher = is_watching(&session.repo, member, Mark::Checks)
-        && !blocks_reviews(session, view)
-        && !GivenUp::read(&session.repo, member)
-            .without_result
-            .contains(&(view.id, name.clone()));
-    if is_left_to_watcher || may_not_run(session, view, member, &name) {
-        return None;
-    }
-    // The command runs on the latest version.
-    let proposal = view.change_id;
-    Some(ChangeStep::Check {
-        proposal,
-        name,
-        has_command: true,
-    })
-}
-
-/// Returns whether the member's tools would refuse to start a check of a proposal.
-fn may_not_run(
-    session: &Session,
-    view: &ProposalView,
-    member: &MemberName,
-    check: &MemberName,
-) -> bool {
-    match session.loaded.charter().and_then(|it| it.ci_of(check)) {
-        Some(_) => !is_approved(&session.loaded.tally, view.id),
-        None => is_unsafe_to_run(session, view, member),
-    }
-}
 
 /// Returns whether the member's watcher would refuse to run the code of a proposal.
 pub(crate) fn is_unsafe_to_run(

@@ -10,13 +10,13 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::store::{ChangedPaths, FileConflict, Overlap, overlap};
 use git_quorum_repository::wording::how_to_merge_lines;
 
+use super::blocker::Blocker;
 use super::lost_to::LostTo;
 use super::proposal::ProposalView;
-use super::status::Duty;
+use super::turn::Duty;
 use super::view::open_ids;
 use crate::changes::refs::ref_standing::ref_standing;
 use crate::changes::refs::renewable::{conflicts_since, next_move};
-use crate::changes::versions::blocker::Blocker;
 use crate::changes::versions::open::is_pending;
 use crate::changes::versions::stacks::{is_below, waits_for_lower};
 use crate::{Result, Session};
@@ -59,7 +59,7 @@ pub(crate) fn reviews_behind_approved(
 ) -> Result<BTreeMap<EntryId, EntryId>> {
     use Blocker::{Batch, Checks, Queue, Votes};
     let is_approved = |view: &&ProposalView| {
-        matches!(view.status.blocker, Some(Batch | Checks | Queue | Votes))
+        matches!(view.status.blocker(), Some(Batch | Checks | Queue | Votes))
             && view.parts.is_empty()
             && session.loaded.tally.is_reviewed(view.id)
     };
@@ -83,7 +83,7 @@ pub(crate) fn reviews_behind_approved(
 /// Returns the approved change or batch that is being decided, if this change waits for its
 /// renewal and conflicts with that one.
 pub(super) fn conflict_ahead(session: &Session, view: &ProposalView) -> Option<EntryId> {
-    if view.status.blocker != Some(Blocker::Queue) {
+    if view.status.blocker() != Some(Blocker::Queue) {
         return None;
     }
     let tally = &session.loaded.tally;
@@ -156,7 +156,7 @@ fn edits_of(
 /// Explains the conflict that keeps a change from being renewed. `None` if it has none, if the
 /// change is very old, or if commits are not here.
 pub(super) fn lost_to(session: &Session, view: &ProposalView) -> Option<LostTo> {
-    if view.status.blocker != Some(Blocker::Conflict) || view.status.is_for_forge {
+    if view.status.blocker() != Some(Blocker::Conflict) || view.status.is_for_forge {
         return None;
     }
     if builds_on_last_decision(session, view) {

@@ -8,12 +8,14 @@ use super::conflicts::{conflict_ahead, lost_to};
 use super::dormant::{Dormant, own_clearances, undecided_changes};
 use super::origins::Origins;
 use super::proposal::ProposalView;
+use super::reader::StatusReader;
+use super::state::{obstacle_below, state_of};
 use super::view::{open_ids_with, view_with};
 use super::way_back::way_back;
 use crate::changes::discussion::former_members::present_name;
-use crate::changes::refs::ref_standing::{RefStanding, ref_standing, standing_of};
+use crate::changes::versions::proposal_state::ProposalState;
 use crate::changes::versions::rivals::{KnownRivals, conflicting_rivals};
-use crate::changes::versions::stacks::waits_for_lower;
+use crate::changes::versions::stacks::{waiting_in_stacks, waits_for_lower};
 use crate::error::Result;
 use crate::list::Bounded;
 use crate::session::Session;
@@ -30,30 +32,23 @@ impl Session {
 
     /// Proposals that are not settled, or that have not landed.
     pub fn open_proposals(&self, limit: usize) -> Result<Bounded<ProposalView>> {
-        let standing = standing_of(self, self.loaded.tally.proposed_refs())?;
-        views(self, open_ids_with(self, &standing), &standing, limit)
+        let reader = StatusReader::for_all(self)?;
+        views(&reader, open_ids_with(self, &reader.refs), limit)
     }
 }
 
-/// The same as [`Session::view`], with the value of its ref at hand.
-pub(crate) fn view_in(
-    session: &Session,
-    id: EntryId,
-    standing: &RefStanding<'_>,
-) -> Result<ProposalView> {
+/// The same as [`Session::view`], for one of many proposals.
+pub(super) fn view_in(reader: &StatusReader<'_>, id: EntryId) -> Result<ProposalView> {
+    let view = view_with(reader, id)?;
     Ok(with_rivals(
-        session,
-        view_with(session, id, standing)?,
+        reader.session,
+        view,
         &mut KnownRivals::default(),
     ))
 }
 
 /// `known` has the rivals of proposals that were viewed before.
-pub(crate) fn with_rivals(
-    session: &Session,
-    mut view: ProposalView,
-    known: &mut KnownRivals,
-) -> ProposalView {
+fn with_rivals(session: &Session, mut view: ProposalView, known: &mut KnownRivals) -> ProposalView {
     if let Some(proposal) = session.loaded.tally.proposal(view.id) {
         view.rivals = conflicting_rivals(session, proposal, known);
         view.rival_changes = view.rivals.clone().map(|rival| session.change_id(rival));
@@ -69,32 +64,31 @@ pub(crate) fn with_rivals(
     view
 }
 
-pub(crate) fn views(
-    session: &Session,
+fn views(
+    reader: &StatusReader<'_>,
     ids: Vec<EntryId>,
-    standing: &RefStanding<'_>,
     limit: usize,
 ) -> Result<Bounded<ProposalView>> {
-    let Bounded { shown, more } = Bounded::first(ids, limit);
+    let Bounded { shown: ids, more } = Bounded::first(ids, limit);
     let mut known = KnownRivals::default();
-    let views = shown.iter().map(|id| {
-        Ok(with_rivals(
-            session,
-            view_with(session, *id, standing)?,
+    let mut shown = Vec::new();
+    for id in ids {
+        shown.push(with_rivals(
+            reader.session,
+            view_with(reader, id)?,
             &mut known,
-        ))
-    });
-    let shown = views.collect::<Result<_>>()?;
+        ));
+    }
     Ok(Bounded { shown, more })
 }
 
 /// The same, without those that wait for their lower changes.
 pub(crate) fn open_below_stacks(session: &Session, limit: usize) -> Result<Bounded<ProposalView>> {
     let tally = &session.loaded.tally;
-    let standing = standing_of(session, tally.proposed_refs())?;
-    let mut ids = open_ids_with(session, &standing);
+    let reader = StatusReader::for_all(session)?;
+    let mut ids = open_ids_with(session, &reader.refs);
     ids.retain(|id| !waits_for_lower(tally, *id));
-    views(session, ids, &standing, limit)
+    views(&reader, ids, limit)
 }
 
 /// Returns the wanted changes that are rejected, stale or superseded, the oldest first. Each stays
@@ -105,19 +99,50 @@ pub fn lost_changes(
     dormant: Dormant,
     is_wanted: impl Fn(&Proposal) -> bool,
 ) -> Result<Bounded<ProposalView>> {
+    let reader = StatusReader::for_all(session)?;
+    views(&reader, lost_ids(&reader, dormant, is_wanted)?, limit)
+}
+
+/// Returns the changes that are not among the open ones, and have not ended: the lost ones, and the
+/// levels of stacks above a change that cannot land. Their views have no rivals.
+pub fn held_up_changes(session: &Session) -> Result<Vec<ProposalView>> {
+    let reader = StatusReader::for_all(session)?;
+    let mut ids = lost_ids(&reader, Dormant::Hidden, |_| true)?;
+    for level in waiting_in_stacks(&session.loaded.tally, |_| true) {
+        if state_of(session, level.id, &reader.refs) == Some(ProposalState::Stacked)
+            && obstacle_below(session, level.id, &reader.refs).is_some()
+        {
+            ids.push(level.id);
+        }
+    }
+    let mut views = Vec::new();
+    for id in ids {
+        views.push(view_with(&reader, id)?);
+    }
+    views.retain(|view| !view.status.standing.has_ended());
+    Ok(views)
+}
+
+fn lost_ids(
+    reader: &StatusReader<'_>,
+    dormant: Dormant,
+    is_wanted: impl Fn(&Proposal) -> bool,
+) -> Result<Vec<EntryId>> {
+    let session = reader.session;
     let tally = &session.loaded.tally;
     let mut candidates = undecided_changes(session, dormant, &is_wanted);
-    candidates.extend(
-        own_clearances(session)?
-            .into_iter()
-            .filter(|it| is_wanted(it)),
-    );
-    let standing = ref_standing(session, candidates.iter().map(|it| it.id))?;
+    let clearances = own_clearances(session)?.into_iter();
+    candidates.extend(clearances.filter(|clearance| is_wanted(clearance)));
     let mut lost = Vec::new();
     for proposal in candidates {
-        let status = session.status(proposal, &session.report(proposal.id)?, &standing);
-        if status.state.is_lost() && status.waits_for_author() {
-            lost.push(proposal.id);
+        let id = proposal.id;
+        // The state costs less than the whole status, and most candidates are open.
+        if state_of(session, id, &reader.refs).is_some_and(ProposalState::is_lost)
+            && reader
+                .status(proposal, &session.report(id)?)?
+                .waits_for_author()
+        {
+            lost.push(id);
         }
     }
     // Times have whole seconds, so the order of a lane breaks ties.
@@ -126,7 +151,7 @@ pub fn lost_changes(
         let entry = first.map(|first| tally.dag().entry(first.place.entry));
         entry.map(|entry| (entry.time, entry.seq, entry.id))
     });
-    views(session, lost, &standing, limit)
+    Ok(lost)
 }
 
 /// Returns the rejected, stale and superseded changes that a member should take up here.

@@ -11,13 +11,14 @@ use git_quorum_repository::store::holds_first_versions;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::blocker::Blocker;
 use super::conflicts::builds_on_last_decision;
 use super::outvotable::note_on_choice;
 use super::proposal::ProposalView;
-use super::status::{Duty, ProposalState};
+use super::status::ProposalState;
+use super::turn::Duty;
 use crate::change_step::{ChangeStep, Repeat, Replacement};
 use crate::changes::refs::renewable::{conflicts_since, lacks_answer_for, next_move};
-use crate::changes::versions::blocker::Blocker;
 use crate::changes::versions::clearance::why_stale;
 use crate::error::Result;
 use crate::list::Bounded;
@@ -203,7 +204,7 @@ pub(crate) fn lost_proposal(
         proposer: won.author.clone(),
     });
     // Members would object to the same commit again, whatever else became of it.
-    let needs_revision = view.status.due_from(&Duty::Revise).next().is_some();
+    let needs_revision = view.status.is_due(&Duty::Revise);
     let repeat = tally.ref_change(view.id).map(|change| Repeat {
         proposal: view.change_id,
         with: match change.to {
@@ -223,7 +224,7 @@ pub(crate) fn lost_proposal(
         repeat,
         reason: if needs_revision {
             session.objection(view.id)
-        } else if view.status.is_closed {
+        } else if view.status.has_lost_author {
             format!(
                 "made with the key of {}; read it before you propose it again",
                 view.proposer
@@ -257,7 +258,7 @@ pub(crate) fn notes_on_setback(session: &Session, change: &ProposalView) -> Resu
     if session.member()?.as_ref() != Some(&change.proposer) || session.is_author_of_panel() {
         return Ok(Vec::new());
     }
-    if change.status.closed_by.is_some() {
+    if change.status.standing.closed_by().is_some() {
         return Ok(Vec::new());
     }
     if let Some(choice) = note_on_choice(session, change, Some(&change.proposer)) {
@@ -274,7 +275,7 @@ pub(crate) fn notes_on_setback(session: &Session, change: &ProposalView) -> Resu
             change.change_id.short()
         ));
     }
-    if change.status.blocker == Some(Blocker::Objection)
+    if change.status.blocker() == Some(Blocker::Objection)
         && !change.status.is_for_forge
         && change.to.is_some()
         && session.charter()?.1.policy().history != History::Linear

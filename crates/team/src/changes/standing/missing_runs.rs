@@ -12,7 +12,7 @@ use crate::changes::refs::renewable::{has_commits_for, why_not_renewed};
 use crate::changes::versions::stacks::{has_approvers, is_approved};
 use crate::session::Session;
 use crate::session::test_settings::tests_unapproved_here;
-use crate::session::watch_mark::{CheckOf, Mark, given_up, is_watching};
+use crate::session::watch_mark::{CheckOf, GivenUp, Mark, is_watching};
 
 /// Returns whether the charter orders its steps, so that an approval can depend on a check.
 pub(crate) fn orders_steps(tally: &Tally) -> bool {
@@ -91,9 +91,9 @@ pub(crate) fn renewing_tester(session: &Session, change: EntryId) -> Option<&Mem
         if !is_watching(repo, tester, Mark::Checks) || !tests_unapproved_here(repo, tester) {
             return false;
         }
-        let declined = given_up(repo, tester);
+        let given_up = GivenUp::read(repo, tester);
         let runs = missing_runs(session, change, tester);
-        runs.iter().any(|run| !declined.contains(run))
+        runs.iter().any(|run| !given_up.has(run))
             && slot_for_test(session, change, tester).is_some()
     })
 }

@@ -1,8 +1,14 @@
 //! Where each change stands, and whose turn it is.
+//!
+//! `reader.rs` reads plain `facts.rs`, and the pure `rules.rs` make a `Status` of them: one
+//! `Standing`, and the turns. Everything else here and above only renders that.
 
+pub mod blocker;
 pub(crate) mod check_steps;
 pub(crate) mod conflicts;
 pub mod dormant;
+mod dues;
+mod facts;
 pub(crate) mod forge_status;
 pub mod lists;
 pub mod lost;
@@ -14,10 +20,16 @@ pub mod outvotable;
 pub mod pending;
 pub(crate) mod private_stack;
 pub mod proposal;
-pub(crate) mod stack_status;
+pub mod reader;
+pub mod rules;
+mod state;
 pub mod status;
 pub mod stopped;
 pub(crate) mod tests_first;
+pub mod turn;
+mod turn_rules;
 pub(crate) mod unreviewed;
+pub mod value;
 pub mod view;
+mod waiver;
 pub(crate) mod way_back;

@@ -1,10 +1,11 @@
-//! The reviews and checks among the turns of a status.
+//! The reviews and checks that the rules still ask for.
 
 use std::collections::BTreeSet;
 
 use git_quorum_core::charter::MemberName;
 
-use super::status::{Duty, Status, Turn};
+use super::status::Status;
+use super::turn::{Due, Duty};
 
 /// The open steps of a proposal that are not satisfied.
 #[derive(Debug, Clone, Default)]
@@ -29,15 +30,15 @@ pub struct OpenCheck {
 impl OpenSteps {
     pub(crate) fn of(status: &Status) -> Self {
         let mut checks = Vec::new();
-        for turns in status.turns.chunk_by(|a, b| a.duty == b.duty) {
-            if let Some(Turn {
+        for dues in status.dues.chunk_by(|a, b| a.duty == b.duty) {
+            if let Some(Due {
                 duty: Duty::Check { name, has_command },
                 ..
-            }) = turns.first()
+            }) = dues.first()
             {
                 checks.push(OpenCheck {
                     name: name.clone(),
-                    reporters: turns.iter().map(|turn| turn.member.clone()).collect(),
+                    reporters: dues.iter().map(|due| due.member.clone()).collect(),
                     has_command: *has_command,
                 });
             }

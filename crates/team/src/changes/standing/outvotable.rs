@@ -8,9 +8,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::proposal::{ProposalState, ProposalView};
-use super::status::Duty;
-use super::stopped::is_stopped;
-use crate::changes::versions::blocker::Blocker;
+use super::turn::Duty;
+use super::value::{Rejection, Standing};
 use crate::note::Note;
 use crate::session::Session;
 
@@ -43,10 +42,9 @@ impl Session {
     pub(crate) fn outvotable(&self, view: &ProposalView) -> Option<Outvotable> {
         let status = &view.status;
         if !matches!(view.state, ProposalState::Open | ProposalState::Stacked)
-            || status.blocker != Some(Blocker::Objection)
+            || status.standing != Standing::Rejected(Rejection::Outvotable)
             || status.is_for_forge
             || !status.objections.is_empty()
-            || is_stopped(self, view)
         {
             return None;
         }

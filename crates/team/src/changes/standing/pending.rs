@@ -10,15 +10,16 @@ use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::store::charter_in_force;
 use git_quorum_repository::time::rfc3339;
-use git_quorum_repository::wording::{and_more, duration};
+use git_quorum_repository::wording::{and_more, duration, with_and};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::blocker::Blocker;
 use super::proposal::ProposalView;
-use super::status::Duty;
-use crate::changes::versions::blocker::Blocker;
+use super::turn::{Actor, Duty};
 use crate::changes::versions::open::can_go_on;
 use crate::clock::Clock;
+use crate::hints::START_WATCHER;
 use crate::list::{Bounded, SHOWN};
 use crate::note::Note;
 use crate::session::Session;
@@ -128,6 +129,33 @@ pub struct Wait {
 /// What changes wait for, the longest wait first.
 #[derive(Debug, Clone, Default)]
 pub struct Waits(pub Vec<Wait>);
+
+/// Says which watchers of this clone these changes wait for in vain. `None` if all of them run.
+pub fn note_on_stopped_watchers<'a>(
+    session: &Session,
+    changes: impl IntoIterator<Item = &'a ProposalView>,
+) -> Option<Note> {
+    let mut members = BTreeSet::new();
+    let mut subject = "A change";
+    for change in changes {
+        for turn in &change.status.turns {
+            if turn.actor == Actor::StoppedWatcher {
+                members.insert(&turn.member);
+                if session.loaded.tally.is_reviewed(change.id) {
+                    subject = "An approved change";
+                }
+            }
+        }
+    }
+    if members.is_empty() {
+        return None;
+    }
+    Some(Note::ToDo(format!(
+        "{subject} is waiting, and no watcher runs for {} in this clone. To test, vote and land: \
+         {START_WATCHER}",
+        with_and(members)
+    )))
+}
 
 /// Records what these proposals are waiting on, and returns it with the longest wait first.
 pub fn record_owed<'a>(
@@ -293,18 +321,27 @@ impl fmt::Display for Wait {
 
 fn actions(proposal: &ProposalView, charter: Option<&Charter>) -> Vec<PendingAction> {
     let change_id = proposal.change_id;
-    let mut actions = Vec::from_iter(proposal.status.turns.iter().map(|turn| PendingAction {
-        member: Some(turn.member.clone()),
-        kind: Work::Owed(match turn.duty {
+    let mut actions = Vec::new();
+    for turn in &proposal.status.turns {
+        // The batch or the lower change has that wait, and a panel has its health.
+        if turn.via.is_some() || turn.actor == Actor::Other {
+            continue;
+        }
+        let kind = match turn.duty {
             Duty::Review => OwedKind::Review,
             Duty::Check { .. } => OwedKind::Check,
             Duty::Revise | Duty::ProposeAgain => OwedKind::Revision,
             Duty::Vote => OwedKind::Vote,
             Duty::Renew => OwedKind::Renewal,
-        }),
-        change_id,
-    }));
-    if proposal.status.blocker == Some(Blocker::Landing) {
+            Duty::Land | Duty::Waive(_) | Duty::Unblock(_) => continue,
+        };
+        actions.push(PendingAction {
+            member: Some(turn.member.clone()),
+            kind: Work::Owed(kind),
+            change_id,
+        });
+    }
+    if proposal.status.blocker() == Some(Blocker::Landing) {
         let sole_voter = match charter {
             Some(charter) if charter.threshold().n == 1 => charter.voters().next(),
             _ => None,
@@ -322,7 +359,7 @@ fn actions(proposal: &ProposalView, charter: Option<&Charter>) -> Vec<PendingAct
 fn is_unlanded(session: &Session, action: &PendingAction) -> bool {
     let view = || session.change_view(action.change_id);
     action.kind == Work::Landing
-        && view().is_ok_and(|it| it.status.blocker == Some(Blocker::Landing))
+        && view().is_ok_and(|it| it.status.blocker() == Some(Blocker::Landing))
 }
 
 /// Returns whether a member's watcher keeps this clone up to date.

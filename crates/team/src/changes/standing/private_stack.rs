@@ -12,13 +12,14 @@ use git_quorum_core::id::EntryId;
 use super::lists::view_in;
 use super::open_steps::OpenSteps;
 use super::proposal::ProposalView;
-use super::stack_status::state_of;
-use super::status::{Duty, ProposalState, StackStatus, Status, Turn};
+use super::reader::StatusReader;
+use super::state::{closer, state_of};
+use super::status::{ProposalState, StackStatus, Status};
+use super::turn::{Actor, Duty, Turn};
+use super::value::Standing;
 use crate::change_step::ChangeStep;
 use crate::changes::discussion::former_members::has_lost_its_author;
-use crate::changes::refs::ref_standing::ref_standing;
 use crate::changes::refs::renewable::next_move;
-use crate::changes::versions::blocker::Blocker;
 use crate::changes::versions::stacks::waiting_in_stacks;
 use crate::changes::workspace::commits::{DEPTH, changes_below};
 use crate::changes::workspace::lookup::find_record;
@@ -56,6 +57,13 @@ impl Session {
                 let view = self.view(self.latest_version(id))?;
                 if view.status.waits_for_turn() {
                     return Ok(Below::Open(id));
+                }
+                if view.status.standing.closed_by().is_some() {
+                    return Ok(Below::Gone {
+                        id,
+                        state: ProposalState::Withdrawn,
+                        with: None,
+                    });
                 }
                 let waiting = files.waiting()?;
                 let mut replacements = waiting.iter().filter(|it| {
@@ -141,18 +149,23 @@ fn brings_nothing_of_lower(session: &Session, record: &Stacked) -> Result<bool> 
 }
 
 pub(super) fn stacked_view(session: &Session, record: &Stacked) -> Result<ProposalView> {
-    let mut status = Status::of(ProposalState::Withdrawn);
+    let mut status = Status::new(ProposalState::Withdrawn, Standing::Withdrawn);
     if let Stage::Replaced(new) = record.stage {
         status.replaced_by = Some(new);
     } else if record.stage == Stage::Contained {
         status.state = ProposalState::Contained;
+        status.standing = Standing::Done;
     } else if record.is_waiting() {
         let stack = stack_status(session, record)?;
         status.state = ProposalState::Stacked;
-        status.blocker = Some(Blocker::Stack);
-        if stack.obstacle.is_some() {
-            let (member, duty) = (record.member.clone(), Duty::ProposeAgain);
-            status.turns.push(Turn { member, duty });
+        let is_stuck = stack.obstacle.is_some();
+        status.standing = Standing::Stacked { is_stuck };
+        if is_stuck {
+            status.ask([record.member.clone()], &Duty::ProposeAgain);
+            let turn = Turn::new(&record.member, Duty::ProposeAgain, Actor::Member);
+            status.turns.push(turn);
+        } else {
+            status.turns = turns_below(session, record)?;
         }
         status.stack = Some(stack);
     }
@@ -182,6 +195,38 @@ pub(super) fn stacked_view(session: &Session, record: &Stacked) -> Result<Propos
         rival_changes: Bounded::default(),
         open_steps: OpenSteps::default(),
     })
+}
+
+/// Returns the turns of the lowest change in a stack that can go on.
+fn turns_below(session: &Session, record: &Stacked) -> Result<Vec<Turn>> {
+    let files = StackFiles::of(session);
+    let mut below = session.below(record)?;
+    for _ in 0..DEPTH {
+        let (id, turns) = match below {
+            Below::Open(id) if session.loaded.tally.proposal(id).is_some() => {
+                (id, session.view(session.latest_version(id))?.status.turns)
+            }
+            Below::Open(id) => match files.get(id)? {
+                Some(lower) => {
+                    below = session.below(&lower)?;
+                    continue;
+                }
+                None => break,
+            },
+            // Any sync of the author proposes the level above it.
+            Below::Decided(id) => (
+                id,
+                vec![Turn::new(&record.member, Duty::Renew, Actor::Member)],
+            ),
+            Below::Gone { .. } => break,
+        };
+        let on_lower = |turn: Turn| Turn {
+            via: turn.via.or(Some(id)),
+            ..turn
+        };
+        return Ok(turns.into_iter().map(on_lower).collect());
+    }
+    Ok(Vec::new())
 }
 
 /// Returns what a stacked change waits for. It cannot go on if one below it cannot.
@@ -287,18 +332,21 @@ pub(crate) fn stacks(
 ) -> Result<Bounded<ProposalView>> {
     let tally = &session.loaded.tally;
     let waiting = waiting_in_stacks(tally, |it| author.is_none_or(|only| *only == it.author));
-    let standing = ref_standing(session, waiting.iter().map(|it| it.id))?;
+    let statuses = StatusReader::for_changes(session, waiting.iter().map(|level| level.id))?;
     let mut found = Bounded::default();
     let mut room = limit;
     for proposal in waiting {
-        if state_of(session, proposal.id, &standing) != Some(ProposalState::Stacked) {
+        let state = ProposalState::Stacked;
+        if state_of(session, proposal.id, &statuses.refs) != Some(state)
+            || closer(tally, proposal.id, state).is_some()
+        {
             continue;
         }
         if reader == Some(&proposal.author) {
-            found.shown.push(view_in(session, proposal.id, &standing)?);
+            found.shown.push(view_in(&statuses, proposal.id)?);
         } else if room > 0 {
             room -= 1;
-            found.shown.push(view_in(session, proposal.id, &standing)?);
+            found.shown.push(view_in(&statuses, proposal.id)?);
         } else {
             found.more += 1;
         }

@@ -13,8 +13,6 @@ use super::open_steps::OpenSteps;
 pub use super::status::ProposalState;
 use super::status::Status;
 use crate::changes::checks::failures::FailedCheck;
-use crate::changes::versions::stacks::waits_for_lower;
-use crate::error::Result;
 use crate::list::Bounded;
 
 /// A proposal in a few fields.
@@ -109,7 +107,7 @@ impl ProposalView {
     /// for that. A clearance is under way until the forge merges it, and a conflicting change
     /// until its turn comes.
     pub fn is_under_way(&self) -> bool {
-        self.state.is_open()
+        (self.state.is_open() && !self.status.standing.has_ended())
             || self.status.waits_for_turn()
             || (self.status.is_for_forge && self.state == ProposalState::Decided)
     }

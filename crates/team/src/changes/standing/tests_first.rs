@@ -1,84 +1,88 @@
-//! Keeps a change off an approver's agenda until its tests have passed, because its author will
-//! replace a change that fails (`ledger-spec/duties.md`, "An approver reads last").
+//! Holds an approver's review back until the tests have passed, because the author will replace a
+//! change that fails (`ledger-spec/duties.md`, "An approver reads last").
 
 use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::{ProposalReport, Tally};
+use git_quorum_core::id::EntryId;
+use git_quorum_repository::store::charter_in_force;
 
-use super::proposal::ProposalView;
-use crate::approver::is_approver;
+use super::facts::{ChangeFacts, MachineFacts};
+use super::status::Status;
+use super::turn::{Due, Duty};
+use super::value::Standing;
 use crate::changes::checks::disputes::disputes;
+use crate::changes::checks::failures::failed_checks;
 use crate::changes::checks::no_result::could_not_check;
-use crate::changes::versions::blocker::Blocker;
 use crate::changes::versions::stacks::is_tested_as_it_is;
-use crate::session::Session;
-use crate::session::test_settings::tests_unapproved_here;
-use crate::session::watch_mark::given_up;
-use crate::session::watch_report::running_check;
 
-/// How many seconds a tester gets to begin the run of a new change.
-const TIME_TO_BEGIN: u64 = 600;
-
-/// Returns whether a member's review of a change waits for a tester of this clone.
-pub(crate) fn awaits_tests(session: &Session, change: &ProposalView, member: &MemberName) -> bool {
-    let charter = session.loaded.charter();
-    if change.to.is_none() || !charter.is_some_and(|it| is_approver(it, member)) {
-        return false;
+/// Returns the runs that the review waits for. There are none after a failure, because it is then the
+/// author's turn. `None` if the review waits for nothing.
+pub(super) fn awaits_tests(
+    tally: &Tally,
+    id: EntryId,
+    status: &Status,
+    facts: &ChangeFacts,
+    machine: &MachineFacts,
+) -> Option<Vec<Due>> {
+    tally.ref_change(id)?.to?;
+    if !machine.watchers.values().any(|own| own.takes_unapproved) {
+        return None;
     }
-    if change.status.blocker == Some(Blocker::FailedCheck) {
-        return has_undisputed_failure(session, change);
+    let report = tally.report(id)?;
+    if let Standing::FailedCheck { .. } = status.standing {
+        return has_undisputed_failure(tally, &report, machine).then(Vec::new);
     }
-    expects_result(session, change)
+    let is_testable = is_tested_as_it_is(tally, id) || facts.awaits_renewal;
+    if !is_testable || could_not_check(tally, id, &report).is_some() {
+        return None;
+    }
+    let runs = expected_runs(tally, &report, machine);
+    (!runs.is_empty()).then_some(runs)
 }
 
-fn has_undisputed_failure(session: &Session, change: &ProposalView) -> bool {
-    let mut testers = change.failures.iter().map(|it| &it.member);
-    testers.any(|tester| {
-        tests_unapproved_here(&session.repo, tester)
-            && disputes(&session.loaded.tally, change.id, tester).is_empty()
+fn has_undisputed_failure(tally: &Tally, report: &ProposalReport, machine: &MachineFacts) -> bool {
+    failed_checks(tally, report).iter().any(|failure| {
+        let watcher = machine.watchers.get(&failure.member);
+        watcher.is_some_and(|watcher| watcher.takes_unapproved)
+            && disputes(tally, report.id, &failure.member).is_empty()
     })
 }
 
-/// Returns whether a tester is about to report on a check that no version has passed yet.
-fn expects_result(session: &Session, change: &ProposalView) -> bool {
-    let tally = &session.loaded.tally;
-    let (Some(charter), Some(report)) = (session.loaded.charter(), tally.report(change.id)) else {
-        return false;
-    };
-    if !is_tested_as_it_is(tally, change.id) || could_not_check(tally, change.id, &report).is_some()
-    {
-        return false;
-    }
-    for check in tally.due_checks(&report) {
-        let mut results = tally
-            .versions(change.id)
-            .flat_map(|it| tally.check_results(it));
-        let has_passed = results.any(|it| it.check == check.name && it.passed);
+/// Returns the runs that living testers have queued or under way.
+fn expected_runs(tally: &Tally, report: &ProposalReport, machine: &MachineFacts) -> Vec<Due> {
+    let mut runs = Vec::new();
+    for check in tally.due_checks(report) {
         // A forge's CI gets only approved code.
-        if has_passed || !check.has_command || charter.ci_of(&check.name).is_some() {
+        let ci = charter_in_force(tally).and_then(|charter| charter.ci_of(&check.name));
+        // After one pass she may be reading already, so the run on a renewal takes nothing from her.
+        if !check.has_command || ci.is_some() || has_passed(tally, report.id, &check.name) {
             continue;
         }
-        let run = (change.id, check.name);
-        if check.holders.iter().any(|tester| {
-            tests_unapproved_here(&session.repo, tester)
-                && !given_up(&session.repo, tester).contains(&run)
-                && is_in_time(session, change, tester)
-        }) {
-            return true;
+        for tester in check.holders {
+            // A watcher that fails to sync may never hear of the change.
+            if let Some(watcher) = machine.watchers.get(&tester)
+                && watcher.tests
+                && watcher.syncs
+                && watcher.takes_unapproved
+                && !watcher.given_up.has(&(report.id, check.name.clone()))
+            {
+                let duty = Duty::Check {
+                    name: check.name.clone(),
+                    has_command: true,
+                };
+                runs.push(Due {
+                    member: tester,
+                    duty,
+                });
+            }
         }
     }
-    false
+    runs
 }
 
-/// Returns whether a tester may still begin its run, or is in a run that began in time.
-fn is_in_time(session: &Session, change: &ProposalView, tester: &MemberName) -> bool {
-    let Some(proposed) = session.time_of(change.change_id) else {
-        return false;
-    };
-    let begin = match running_check(&session.repo, tester) {
-        Some(run) if session.change_id(run.change) == change.change_id => {
-            u64::try_from(run.since / 1000).unwrap_or(0)
-        }
-        _ => session.clock.entry_time(),
-    };
-    // An entry can claim any time, and one in the future must not hide its change.
-    begin.abs_diff(proposed) < TIME_TO_BEGIN
+fn has_passed(tally: &Tally, id: EntryId, check: &MemberName) -> bool {
+    tally
+        .versions(id)
+        .flat_map(|version| tally.check_results(version))
+        .any(|result| result.check == *check && result.passed)
 }

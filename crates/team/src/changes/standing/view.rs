@@ -8,13 +8,11 @@ use git_quorum_core::id::EntryId;
 
 use super::open_steps::OpenSteps;
 use super::proposal::{ForcedMove, ProposalView};
-use super::stack_status::obstacle_below;
+use super::reader::StatusReader;
+use super::state::{closer, obstacle_below};
 use super::status::{Origin, ProposalState, rejecters};
 use crate::changes::checks::failures::failed_checks;
-use crate::changes::discussion::closing::closed_by;
-use crate::changes::refs::ref_standing::{
-    RefStanding, ref_standing, standing_of, stranded_decisions,
-};
+use crate::changes::refs::ref_standing::{RefStanding, standing_of, stranded_decisions};
 use crate::changes::versions::clearance::{forge_state, present_report};
 use crate::changes::versions::notices::claimed_branch;
 use crate::changes::versions::stacks::can_follow_lower;
@@ -27,7 +25,7 @@ use crate::withdrawn_question::withdraws_question;
 impl Session {
     /// Returns a view whose list of rivals is empty. Finding them reads every change of the slot.
     pub fn view_without_rivals(&self, id: EntryId) -> Result<ProposalView> {
-        view_with(self, id, &ref_standing(self, [id])?)
+        view_with(&StatusReader::for_changes(self, [id])?, id)
     }
 
     /// The tally's report of a proposal. See [`present_report`].
@@ -38,19 +36,16 @@ impl Session {
 
     /// Returns all open proposals as [`Session::view_without_rivals`] does.
     pub fn open_without_rivals(&self) -> Result<Vec<ProposalView>> {
-        let standing = standing_of(self, self.loaded.tally.proposed_refs())?;
-        open_ids_with(self, &standing)
+        let reader = StatusReader::for_all(self)?;
+        open_ids_with(self, &reader.refs)
             .into_iter()
-            .map(|id| view_with(self, id, &standing))
+            .map(|id| view_with(&reader, id))
             .collect()
     }
 }
 
-pub(crate) fn view_with(
-    session: &Session,
-    id: EntryId,
-    standing: &RefStanding<'_>,
-) -> Result<ProposalView> {
+pub(super) fn view_with(reader: &StatusReader<'_>, id: EntryId) -> Result<ProposalView> {
+    let session = reader.session;
     let mut report = session.report(id)?;
     let tally = &session.loaded.tally;
     let proposal = tally
@@ -58,9 +53,8 @@ pub(crate) fn view_with(
         .ok_or_else(|| Error::internal(format!("Proposal {id} is not known.")))?;
     let content = tally.content(proposal);
     let change = content.as_ref_change();
-    let mut status = session.status(proposal, &report, standing);
+    let mut status = reader.status(proposal, &report)?;
     status.origin = origin_of_design(session, id);
-    status.closed_by = closed_by(tally, id);
     status.approved_by = grounds(tally, judging_charter(tally, id), id).approved_by;
     for relayed in &status.relayed {
         status.approved_by.remove(&relayed.member);
@@ -165,6 +159,7 @@ pub(crate) fn needs_action(session: &Session, id: EntryId, standing: &RefStandin
         return false;
     }
     match session.proposal_state(id, in_ledger, standing) {
+        state if closer(tally, id, state).is_some() => false,
         ProposalState::Open if !tally.parts(id).is_empty() => {
             tally.version_that_cannot_pass(id).is_none()
         }

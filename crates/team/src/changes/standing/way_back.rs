@@ -6,7 +6,7 @@ use git_quorum_core::id::{EntryId, Oid};
 
 use super::origins::Origins;
 use super::proposal::ProposalView;
-use super::stack_status::revision;
+use super::state::revision;
 use crate::change_step::ChangeStep;
 use crate::changes::refs::renewable::next_move;
 use crate::changes::workspace::commits::{has_merge, last_commit_in};
@@ -54,7 +54,7 @@ fn new_base(session: &Session, bottom: EntryId) -> Result<Option<Oid>> {
         if view.is_under_way() {
             return Ok(session.commits_of(view.change_id)?.first().copied());
         }
-        if view.state.is_lost() && !view.status.is_closed {
+        if view.state.is_lost() && !view.status.standing.has_ended() {
             return Ok(None);
         }
     }

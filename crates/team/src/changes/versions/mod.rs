@@ -1,6 +1,5 @@
 //! How the versions of a change relate, and which of them can still be decided. Reads only the ledger.
 
-pub mod blocker;
 pub mod clearance;
 pub mod decided_value;
 pub mod for_person;

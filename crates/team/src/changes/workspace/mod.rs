@@ -1,5 +1,6 @@
 //! What this clone knows about its changes: their branches and commits, and how a user names them.
 
+pub(crate) mod attendance;
 pub(crate) mod borrowed;
 pub mod commits;
 pub(crate) mod lookup;

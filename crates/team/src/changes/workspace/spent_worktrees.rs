@@ -8,7 +8,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
 
 use super::stack_files::{BranchRecord, StackFiles};
-use crate::session::configured_member;
+use crate::session::settings::configured_member;
 use crate::{Result, Session};
 
 /// How many worktrees one command looks into. Each costs a few processes of Git.

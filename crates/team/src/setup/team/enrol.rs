@@ -10,8 +10,8 @@ use git_quorum_repository::wording::with_and;
 use super::directories::known_directories;
 use super::new::install_hooks;
 use crate::session::backend;
-use crate::session::configured_member;
 use crate::session::own_key::{OwnKey, join_with_id};
+use crate::session::settings::configured_member;
 use crate::setup::join::{Join, join};
 use crate::{Code, Context, Error, Note, Result, Session, pinned_ledger};
 

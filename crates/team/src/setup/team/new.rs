@@ -33,12 +33,12 @@ use crate::charter::first_check::{
     note_on_lines, with_policy_edits, with_team_defaults, with_tests,
 };
 use crate::charter::policy::note_on_lists;
+use crate::session::Session;
 use crate::session::agreed_ledger::release_for_new_ledger;
 use crate::session::own_key::{self, OwnKey};
 use crate::session::project::refuse_newer_ledger;
 use crate::session::remote::GateTooOld;
-use crate::session::speaker::AUTHOR_KEY;
-use crate::session::{MEMBER_KEY, Session, configured_member};
+use crate::session::settings::{AUTHOR_KEY, MEMBER_KEY, configured_member};
 use crate::setup::init::{
     Founded, Init, founded, init, init_as, matches_request, refuse_second_ledger,
 };

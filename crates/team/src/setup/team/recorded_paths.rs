@@ -6,7 +6,7 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
 
 use crate::error::{Result, path_setting};
-use crate::session::{TEAM_KEYS, configured_member, directory_setting};
+use crate::session::settings::{TEAM_KEYS, configured_member, directory_setting};
 
 /// Returns the directory of the keys. Returns `None` if this clone has made no team.
 pub(super) fn keys(repo: &Repo) -> Result<Option<PathBuf>> {

@@ -15,7 +15,7 @@ use super::recorded_paths;
 use crate::changes::standing::proposal::{ProposalState, ProposalView};
 use crate::charter::edit::CharterEdit;
 use crate::charter::propose::{ProposeCharter, plan_charter, propose_charter};
-use crate::session::configured_member;
+use crate::session::settings::configured_member;
 use crate::{
     Answer, Bounded, Code, Context, Error, Result, SHOWN, Session, WriteOptions, Writer,
     choose_remote, hints,

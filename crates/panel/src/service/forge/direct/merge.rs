@@ -11,9 +11,10 @@ use git_quorum_repository::repo::{Ident, MergeOutcome};
 use git_quorum_team::changes::proposing::propose::{Propose, propose};
 use git_quorum_team::changes::reviewing::review::withdraw;
 use git_quorum_team::changes::signing::draft::expected_value;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::proposal::ProposalView;
-use git_quorum_team::changes::standing::status::{Duty, ProposalState};
-use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::changes::standing::status::ProposalState;
+use git_quorum_team::changes::standing::turn::Duty;
 use git_quorum_team::excerpt::{REASON, start_of};
 use git_quorum_team::session::Session;
 use git_quorum_team::{Context, Result, SHOWN, WriteOptions, Writer};
@@ -205,7 +206,7 @@ fn merged_by(session: &Session, change: EntryId) -> Option<Oid> {
 }
 
 fn is_rejected(view: &ProposalView) -> bool {
-    match view.status.blocker {
+    match view.status.blocker() {
         Some(Blocker::Objection | Blocker::FailedCheck) => true,
         Some(Blocker::Person) => !view.rejections.is_empty(),
         _ => false,

@@ -192,10 +192,8 @@ fn a_push_that_loses_a_race_is_not_taken_for_a_refusal() {
 
     let other_machine = "#!/bin/sh\ngit update-ref \"$1\" \"$3\"\n";
     team.sandbox.hook(&team.forge, "update", other_machine);
-    assert_eq!(
-        team.first.forge.push(&updates),
-        Err(MirrorCondition::Pending)
-    );
+    // The other machine has pushed the same values, so nothing is left to do.
+    assert_eq!(team.first.forge.push(&updates), Ok(()));
 }
 
 #[test]

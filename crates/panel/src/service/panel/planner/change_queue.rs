@@ -10,8 +10,8 @@ use git_quorum_core::consensus::{Slot, Tally};
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::store::holds_first_versions;
 use git_quorum_team::changes::landing::renew::is_stuck_on_its_base;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::status::ProposalState;
-use git_quorum_team::changes::versions::blocker::Blocker;
 
 use super::main_checks::checks_with_commands;
 use super::plan::Planning;

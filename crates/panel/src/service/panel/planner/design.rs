@@ -3,8 +3,8 @@
 
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Statement, Verdict};
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::status::ProposalState;
-use git_quorum_team::changes::versions::blocker::Blocker;
 use git_quorum_team::changes::versions::replacements::replaced_changes;
 use git_quorum_team::design::is_design_decision;
 

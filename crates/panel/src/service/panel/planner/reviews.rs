@@ -7,8 +7,8 @@ use git_quorum_core::consensus::{ConditionKind, ConditionReport};
 use git_quorum_core::id::Digest;
 use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_team::changes::messages::notice_format::{CallReason, Notice};
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::status::ProposalState;
-use git_quorum_team::changes::versions::blocker::Blocker;
 use git_quorum_team::changes::versions::notices::call_for_person;
 use git_quorum_team::changes::versions::replacements::replaced_changes;
 use git_quorum_team::changes::versions::request_versions::{

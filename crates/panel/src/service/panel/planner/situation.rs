@@ -9,8 +9,8 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_team::changes::discussion::finding_state::TrackedFinding;
 use git_quorum_team::changes::hazards::guards::Hazard;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::status::{ProposalState, Status};
-use git_quorum_team::changes::versions::blocker::Blocker;
 
 use crate::reviewer::reading::Reading;
 use crate::service::forge::requests::LiveProposal;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_team::changes::refs::conflict_queue::{QueueItem, QueuePlace};
-use git_quorum_team::changes::versions::blocker::Blocker;
+use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::versions::replacements::replaced_changes;
 
 use super::contender::{Contender, Phase, TurnState};

@@ -1,6 +1,7 @@
 //! Changes that share their test runs.
 
-use git_quorum_team::changes::standing::status::{ProposalState, Status};
+use git_quorum_team::changes::standing::rules::status_in_ledger;
+use git_quorum_team::changes::standing::status::ProposalState;
 
 use super::*;
 use crate::simulator::panel::programs::Dice;
@@ -176,7 +177,7 @@ fn a_test_run_does_not_wait_for_the_owner_who_could_waive_it() {
     let tally = world.tally();
     let report = tally.report(batch).unwrap();
     let proposal = tally.proposal(batch).unwrap();
-    let status = Status::in_ledger(tally, proposal, &report, ProposalState::Open);
+    let status = status_in_ledger(tally, proposal, &report, ProposalState::Open);
     let left_out = &report.missing - status.awaited_members();
     assert_eq!(Vec::from_iter(left_out), [name("owner")]);
 }
