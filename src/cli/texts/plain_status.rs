@@ -5,6 +5,7 @@ use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::with_and;
 use git_quorum_team::changes::agenda::progress::Progress;
 use git_quorum_team::changes::standing::origins::Origins;
+use git_quorum_team::changes::standing::turn::{Actor, Duty, Turn};
 use git_quorum_team::changes::standing::value::Stage;
 use git_quorum_team::design::{Design, is_design_decision};
 use git_quorum_team::overview::Overview;
@@ -87,6 +88,10 @@ fn design_line(design: &Design<'_>) -> Option<String> {
     ))
 }
 
+fn is_sync_by_hand(turn: &Turn) -> bool {
+    turn.duty == Duty::Renew && turn.actor == Actor::Member
+}
+
 fn state(progress: &Progress) -> String {
     let who = progress
         .complaints
@@ -110,6 +115,10 @@ fn state(progress: &Progress) -> String {
         }
         Stage::Outdated => "its author must propose it again".to_owned(),
         Stage::Ended => "it cannot land".to_owned(),
+        // An author's sync proposes a stacked change, which the panel does not know before that.
+        Stage::Pending if view.status.turns.iter().any(is_sync_by_hand) => {
+            "it waits for its author's next git quorum sync".to_owned()
+        }
         Stage::Pending => "it waits for the panel".to_owned(),
     }
 }

@@ -45,8 +45,10 @@ impl BackgroundWatcher<'_> {
         self.options = self.remembered_options()?;
         self.forget_process()?;
         self.launch_detached()?;
-        let has_settled = || has_ended(repo) || !running_watchers(repo).is_empty();
-        wait_for(READY_TIME, || has_settled().then_some(()));
+        wait_for(READY_TIME, || {
+            let has_settled = has_ended(repo) || !running_watchers(repo).is_empty();
+            has_settled.then_some(())
+        });
         if has_ended(repo) {
             return Err(self.not_started(&Registration::of(&self)));
         }

@@ -80,10 +80,14 @@ impl Reader {
         let mut tasks = Vec::new();
         let mut listed = BTreeSet::new();
         for member in &people {
-            let own = self.agenda_beside(&needs, member, &views)?.tasks.shown;
-            // Either of two approvers can do the same review.
-            let key = |task: &Task| (task.kind, task.change_id, task.comment, task.reason.clone());
-            tasks.extend(own.into_iter().filter(|task| listed.insert(key(task))));
+            for task in self.agenda_beside(&needs, member, &views)?.tasks.shown {
+                // Either of two approvers can do the same review.
+                let is_new =
+                    listed.insert((task.kind, task.change_id, task.comment, task.reason.clone()));
+                if is_new {
+                    tasks.push(task);
+                }
+            }
         }
         for held_up in held_up_changes(session)? {
             views.push(session.view(held_up.id)?);

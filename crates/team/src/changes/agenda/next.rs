@@ -158,7 +158,8 @@ impl Session {
         // One at a time, so that spot checks never crowd out changes that wait.
         if let Some(drawn) = due_spot_checks(self, member)?.first() {
             let step = ChangeStep::Other(hints::read_patch(drawn.change_id));
-            let (title, proposer) = (&drawn.title, &drawn.proposer);
+            let title = &drawn.title;
+            let proposer = &drawn.proposer;
             tasks.push(Task {
                 proposal: drawn.proposal,
                 ..Task::new(TaskKind::SpotCheck, drawn.change_id, title, proposer, step)
@@ -295,10 +296,8 @@ fn consent_tasks(session: &Session, member: &MemberName) -> Vec<Task> {
 }
 
 fn answer_task(session: &Session, id: EntryId) -> Option<Task> {
-    let (title, asker) = (
-        &session.loaded.tally.question(id)?.title,
-        session.asker(id)?,
-    );
+    let title = &session.loaded.tally.question(id)?.title;
+    let asker = session.asker(id)?;
     let step = ChangeStep::Other(hints::answer(id));
     Some(Task::new(TaskKind::Answer, id, title, asker, step))
 }

@@ -27,10 +27,12 @@ pub fn statements_of_owners<'a>(
     tally: &'a Tally,
     charter: &Charter,
 ) -> Vec<(&'a MemberName, &'a Statement)> {
-    let (dag, mut found) = (tally.dag(), Vec::new());
+    let dag = tally.dag();
+    let mut found = Vec::new();
     let names = charter.members().iter().map(|it| &it.name);
     for owner in names.filter(|it| charter.is_owner(it)) {
-        let (mut lane, mut seen) = (dag.tips(owner), BTreeSet::new());
+        let mut lane = dag.tips(owner);
+        let mut seen = BTreeSet::new();
         while let Some(entry) = lane.pop().map(|index| dag.entry(index)) {
             if entry.member == *owner && seen.insert(entry.id) {
                 lane.extend(&entry.parents);
@@ -64,7 +66,8 @@ pub(crate) fn last_review(session: &Session, id: EntryId, member: &MemberName) -
 ///
 /// Why one for each member: a faulty member could ask a thousand questions.
 pub(crate) fn oldest_questions(session: &Session) -> BTreeSet<EntryId> {
-    let (tally, dag) = (&session.loaded.tally, session.loaded.tally.dag());
+    let tally = &session.loaded.tally;
+    let dag = session.loaded.tally.dag();
     let mut oldest = BTreeMap::new();
     for (id, asked) in tally.questions() {
         if !session.is_open_question(id)

@@ -130,8 +130,9 @@ pub(crate) fn task_step(
     proposal: &ProposalView,
 ) -> Option<ChangeStep> {
     let member = present_name(&session.loaded.tally, &proposal.proposer);
-    let Some(member) = member.filter(|_| needs_branch(&step)) else {
-        return Some(step);
+    let member = match member {
+        Some(member) if needs_branch(&step) => member,
+        _ => return Some(step),
     };
     let found = match locate(session, proposal.change_id, member) {
         Ok(Location::Dropped | Location::OtherWorktree) => return None,
@@ -321,7 +322,8 @@ pub(crate) fn after_objection(
     proposal: &ProposalView,
     member: Option<&MemberName>,
 ) -> ChangeStep {
-    let (id, author) = (proposal.change_id, proposal.proposer.clone());
+    let id = proposal.change_id;
+    let author = proposal.proposer.clone();
     if !proposal.parts.is_empty() {
         return ChangeStep::Sync;
     }

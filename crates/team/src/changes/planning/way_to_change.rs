@@ -249,7 +249,9 @@ fn propose_command(session: &Session, revision: Option<&str>, replaces: Option<E
     if let Some(revision) = revision {
         command += &format!(" {}", shell_word(revision));
     }
-    if let Some(old) = replaces.filter(|_| !session.is_author_of_panel()) {
+    if let Some(old) = replaces
+        && !session.is_author_of_panel()
+    {
         command += &format!(" --replaces {}", old.short());
     }
     command

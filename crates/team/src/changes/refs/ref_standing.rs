@@ -66,7 +66,8 @@ impl RefStanding<'_> {
         let Some(index) = progress.ahead.iter().position(|id| *id == proposal.id) else {
             return Route::Closed;
         };
-        let (moves, value) = (&progress.moves, self.value(proposal));
+        let moves = &progress.moves;
+        let value = self.value(proposal);
         let own = moves.get(index);
         if own.is_some_and(|own| path(moves, value, own.to).is_some()) {
             Route::Direct
@@ -90,7 +91,8 @@ impl Session {
         let Some(proposal) = tally.proposal(id) else {
             return false;
         };
-        let (progress, value) = (standing.progress(proposal), standing.value(proposal));
+        let progress = standing.progress(proposal);
+        let value = standing.value(proposal);
         match progress {
             Some(progress) if progress.root == proposal.root => {
                 progress.has_landed(proposal)
@@ -233,7 +235,8 @@ pub(crate) fn is_overtaken(session: &Session, id: EntryId, standing: &RefStandin
     let (Some(proposal), Some(change)) = (tally.proposal(id), tally.ref_change(id)) else {
         return false;
     };
-    let (progress, value) = (standing.progress(proposal), standing.value(proposal));
+    let progress = standing.progress(proposal);
+    let value = standing.value(proposal);
     let ahead = progress.map_or(&[][..], |progress| &progress.moves);
     value != change.from
         && path(ahead, value, change.from).is_none()

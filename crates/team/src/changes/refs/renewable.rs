@@ -154,7 +154,8 @@ fn fit(session: &Session, id: EntryId, base: EntryId) -> Option<Fit> {
         base,
         charter,
     };
-    let (conflicts, nothing_left) = (Claim::Conflicts(carrying), Claim::NothingLeft(carrying));
+    let conflicts = Claim::Conflicts(carrying);
+    let nothing_left = Claim::NothingLeft(carrying);
     match (
         session.loaded.recall(conflicts),
         session.loaded.recall(nothing_left),

@@ -51,7 +51,8 @@ impl Session {
 
     /// Returns how far the lower change is. Follows a replacement that has the same commit.
     pub(crate) fn below(&self, record: &Stacked) -> Result<Below> {
-        let (files, mut id) = (StackFiles::of(self), record.lower.id);
+        let files = StackFiles::of(self);
+        let mut id = record.lower.id;
         for _ in 0..DEPTH {
             let (state, with) = if self.loaded.tally.proposal(id).is_some() {
                 let view = self.view(self.latest_version(id))?;
@@ -220,11 +221,10 @@ fn turns_below(session: &Session, record: &Stacked) -> Result<Vec<Turn>> {
             ),
             Below::Gone { .. } => break,
         };
-        let on_lower = |turn: Turn| Turn {
-            via: turn.via.or(Some(id)),
-            ..turn
-        };
-        return Ok(turns.into_iter().map(on_lower).collect());
+        return Ok(turns
+            .into_iter()
+            .map(|turn| turn.inherited_from(id))
+            .collect());
     }
     Ok(Vec::new())
 }
@@ -253,7 +253,8 @@ fn stack_status(session: &Session, record: &Stacked) -> Result<StackStatus> {
 
 /// Looks only at the change directly below.
 fn status_on_lower(session: &Session, record: &Stacked) -> Result<StackStatus> {
-    let (own, name) = (record.id(), &record.intent.name);
+    let own = record.id();
+    let name = &record.intent.name;
     let after = match &record.stage {
         Stage::Failed(failure) => failure.rebase_after,
         _ => None,

@@ -14,7 +14,6 @@ use super::missing_runs::renewing_tester;
 use super::rules::status_of;
 use super::state::obstacle_below;
 use super::status::{Status, missing_approvers};
-use super::turn::Turn;
 use super::value::Standing;
 use crate::Result;
 use crate::changes::hazards::guards::needs_merge_by_author;
@@ -95,10 +94,8 @@ impl<'a> StatusReader<'a> {
                 self.status(other, &report)?.turns
             };
             if !turns.is_empty() {
-                status.turns.extend(turns.into_iter().map(|turn| Turn {
-                    via: turn.via.or(Some(id)),
-                    ..turn
-                }));
+                let inherited = turns.into_iter().map(|turn| turn.inherited_from(id));
+                status.turns.extend(inherited);
                 break;
             }
         }

@@ -128,6 +128,14 @@ impl Turn {
         }
     }
 
+    /// Returns it as the turn of a change that waits for `other`, on which it is due.
+    pub(super) fn inherited_from(self, other: EntryId) -> Self {
+        Self {
+            via: self.via.or(Some(other)),
+            ..self
+        }
+    }
+
     /// Returns whether it is a task of its member on this very change.
     pub fn is_task(&self) -> bool {
         self.via.is_none() && matches!(self.actor, Actor::Member | Actor::StoppedWatcher)

@@ -30,7 +30,9 @@ impl Session {
 
 /// Returns a change, and those that it waits for. The last one does not wait.
 pub(crate) fn changes_below(session: &Session, id: EntryId) -> Result<Vec<EntryId>> {
-    let (files, mut ids, mut last) = (StackFiles::of(session), vec![id], id);
+    let files = StackFiles::of(session);
+    let mut ids = vec![id];
+    let mut last = id;
     while ids.len() < DEPTH
         && let Some(record) = files.get(last)?
     {

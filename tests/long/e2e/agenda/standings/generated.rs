@@ -42,9 +42,11 @@ impl Day {
     fn happen(&mut self, event: Event) {
         match event {
             Event::Propose => self.offer(None, None),
+            // That team has no check.
+            Event::ProposeBroken if self.office.set_up == SetUp::FourVoters => {
+                self.offer(None, None)
+            }
             Event::ProposeBroken => self.offer(Some("broken"), None),
-            // Under a panel, a conflict waits for an author who polls, which other stories play.
-            Event::ProposeRival if self.office.set_up == SetUp::Panel => self.offer(None, None),
             Event::ProposeRival => self.offer(Some("shared"), None),
             Event::Stack => {
                 let lower = self.pick(|change| change["state"] == "open");
@@ -78,8 +80,11 @@ impl Day {
         }
         // Under a panel, a stacked change is only a record in the author's clone.
         let has_public_stacks = self.office.set_up != SetUp::Panel;
+        let author = self.office.author;
         let Some(change) = self.pick(|change| {
-            let is_unjudged = change["approved_by"].is_null() && change["rejections"][0].is_null();
+            let mut approvers = change["approved_by"].as_array().into_iter().flatten();
+            let is_unjudged =
+                approvers.all(|name| *name == author) && change["rejections"][0].is_null();
             let is_readable =
                 change["state"] == "open" || (has_public_stacks && change["state"] == "stacked");
             is_unjudged && is_readable && change["stack"]["obstacle"].is_null()
@@ -87,18 +92,23 @@ impl Day {
             return;
         };
         let id = text(&change["change_id"]);
-        let her = self.office.her();
-        match event {
-            Event::Approve if self.office.set_up == SetUp::Panel => {}
-            Event::Approve => her.signs(&["approve", id]),
-            // The owner of a panel cannot close a change, because others may approve it without her.
-            Event::Close if self.office.set_up != SetUp::Panel => {
-                her.signs(&["reject", id, "--close", "-m", "Not wanted."]);
-                self.closed.insert(text(&change["title"]).to_owned());
-            }
-            _ => {
-                her.signs(&["reject", id, "-m", "It needs a fix."]);
-                self.rejected.insert(text(&change["change_id"]).to_owned());
+        // Of four voters, it takes two to stop a change, or to approve it beside its author.
+        let count = match self.office.set_up {
+            SetUp::FourVoters => 2,
+            _ => 1,
+        };
+        for person in &self.office.people[..count] {
+            match event {
+                Event::Approve if self.office.set_up == SetUp::Panel => {}
+                Event::Approve => person.signs(&["approve", id]),
+                Event::Close if self.office.set_up.allows_closing() => {
+                    person.signs(&["reject", id, "--close", "-m", "Not wanted."]);
+                    self.closed.insert(text(&change["title"]).to_owned());
+                }
+                _ => {
+                    person.signs(&["reject", id, "-m", "It needs a fix."]);
+                    self.rejected.insert(id.to_owned());
+                }
             }
         }
     }
@@ -185,8 +195,16 @@ impl Day {
                     assert!(fixes.contains("fix"), "it is back unfixed: {change}");
                 }
                 if change["rejections"][0].is_null() {
+                    // She cannot approve before she has seen what others have rejected.
+                    if task["kind"] == "review" && self.office.set_up == SetUp::FourVoters {
+                        person.seat.sh(command);
+                    }
                     person.seat.run(&["approve", id, "--as", person.name]);
                 }
+            }
+            "vote" | "land" => {
+                // Another member may have taken the step meanwhile.
+                person.seat.sh(command);
             }
             _ => {}
         }
@@ -312,6 +330,11 @@ fn with_two_approvers() {
 #[test]
 fn with_people_and_a_box() {
     play_days(SetUp::PeopleAndBox);
+}
+
+#[test]
+fn with_four_voters() {
+    play_days(SetUp::FourVoters);
 }
 
 #[test]

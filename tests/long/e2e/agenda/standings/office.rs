@@ -19,6 +19,15 @@ pub enum SetUp {
     PeopleAndBox,
     /// `start` with two reviewer programs.
     Panel,
+    /// "Four voters with separate keys". Alice proposes and has a watcher, and the others type each step.
+    FourVoters,
+}
+
+impl SetUp {
+    /// Returns whether one person's rejection is enough to close a change (`ledger-spec/view.md`).
+    pub fn allows_closing(self) -> bool {
+        !matches!(self, Self::Panel | Self::FourVoters)
+    }
 }
 
 /// A person, and where she types.
@@ -73,6 +82,7 @@ impl Office {
                 office.add_approver();
             }
             SetUp::PeopleAndBox => office.invite_people(),
+            SetUp::FourVoters => office.invite_voters(),
             SetUp::Panel => {
                 office.author = "author";
                 office.add_person("owner", office.machine.clone());
@@ -133,6 +143,33 @@ impl Office {
         self.author = "coder";
     }
 
+    fn invite_voters(&mut self) {
+        let world = self.machine.world.clone();
+        let server = world.path("server.git");
+        let mut requests = String::new();
+        for name in ["bob", "carol", "dave"] {
+            let seat = world.seat(name, server.to_str().unwrap());
+            requests += &seat.run(&["join", "--as", name, "--request"]).out;
+            self.add_person(name, seat);
+        }
+        self.machine.works(&format!(
+            "git quorum team new alice {} --kind human && \
+             git quorum team watch --background --interval 1",
+            requests.replace('\n', " ")
+        ));
+        let ledger = self.machine.git(&["config", "quorum.ledger"]);
+        for person in &self.people {
+            person
+                .seat
+                .works(&format!("git quorum team watch --genesis {ledger} --once"));
+        }
+        self.machine.works(&format!(
+            "git --git-dir={} quorum install --server",
+            server.display()
+        ));
+        self.author = "alice";
+    }
+
     pub fn await_that(&self, is_so: impl FnMut() -> bool) {
         soon(is_so, || self.machine.works("git quorum status --all"));
     }
@@ -144,7 +181,7 @@ impl Office {
 
     /// Returns whether people, agents and the machine all work in one clone.
     pub fn shares_clone(&self) -> bool {
-        self.set_up != SetUp::PeopleAndBox
+        !matches!(self.set_up, SetUp::PeopleAndBox | SetUp::FourVoters)
     }
 
     /// Adds a worktree as an agent's tool would. `base` is a branch, or else the protected one.
@@ -195,7 +232,14 @@ impl Office {
         }
         self.machine
             .works("kill -9 $(cat ~/.local/share/git-quorum/watchers/*/process)");
-        let mark = self.machine.dir.join(".git/quorum/running-box");
+        let member = match self.set_up {
+            SetUp::FourVoters => self.author,
+            _ => "box",
+        };
+        let mark = self
+            .machine
+            .dir
+            .join(format!(".git/quorum/running-{member}"));
         self.await_that(|| std::fs::File::open(&mark).unwrap().try_lock().is_ok());
     }
 

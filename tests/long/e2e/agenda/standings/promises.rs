@@ -40,7 +40,8 @@ pub fn at_rest(office: &Office) -> Option<Vec<Value>> {
     let changes = Office::unfinished(&office.machine);
     let is_of_program = |turn: &String| {
         let member = turn.split(' ').next().unwrap();
-        member != office.author && office.people.iter().all(|person| person.name != member)
+        let is_person = office.people.iter().any(|person| person.name == member);
+        turn.ends_with(" watcher") || (member != office.author && !is_person)
     };
     let is_busy = changes
         .iter()
@@ -92,7 +93,7 @@ fn lacks_holder(office: &Office, change: &Value, works: &[Work]) -> Option<Strin
         "nobody has the turn"
     } else if has(" watcher") && !office.is_watched {
         "a dead watcher has the turn"
-    } else if has("stopped-watcher") && !has(" unblock ") {
+    } else if has("stopped-watcher") && office.shares_clone() && !has(" unblock ") {
         "nobody is asked to start the watcher"
     } else if is_agent_gone && office.shares_clone() && !has(" unblock ") {
         "nobody is asked to find an agent"
