@@ -108,8 +108,8 @@ pub(crate) struct ProposeArgs {
     #[arg(long, conflicts_with_all = ["wait", "rewrite", "delete", "overrides"])]
     dry_run: bool,
     /// A title for reviewers: one line, at most 200 bytes
-    /// [default: the title of the replaced change, or the subject of a commit]. After `start`, a
-    /// single commit keeps its subject.
+    /// [default: the title of the replaced change, or the subject of a commit]. Under linear history it
+    /// becomes the subject, but a single commit keeps its own after `start` or with --keep-commits.
     #[arg(short = 'm', long, value_name = "TITLE", value_parser = parse_line)]
     title: Option<String>,
     /// Wait until the change has landed, or needs you or the owner.

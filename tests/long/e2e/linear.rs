@@ -93,7 +93,7 @@ fn one_commit_on_the_decided_value_and_kept_commits_land_as_they_are() {
     let team = alone();
     let alice = &team.seats[0];
     let only = alice.commit("a", "a");
-    land(alice, &["-m", "Another title"]);
+    land(alice, &[]);
     assert_eq!(last(alice, "%H"), only);
 
     alice.commit("b", "b");
@@ -102,6 +102,32 @@ fn one_commit_on_the_decided_value_and_kept_commits_land_as_they_are() {
     let tip = alice.commit("d", "d");
     land(alice, &["--replaces", &old]);
     assert_eq!(last(alice, "%H"), tip);
+}
+
+#[test]
+fn another_title_replaces_a_subject_and_her_hook_sees_it() {
+    let team = alone();
+    let alice = &team.seats[0];
+    commit_as(
+        alice,
+        "Ann <ann@example.org>",
+        "a",
+        "feat!: drop the loader",
+    );
+    team.world
+        .script("commit-msg", r#"head -n 1 "$1" | grep -q '^feat'"#);
+    alice.works("cp ../commit-msg .git/hooks/");
+    let refused = alice.run(&["propose", "-m", "Drop it"]);
+    assert!(
+        refused.err.contains("commit-msg hook refuses"),
+        "{refused:?}"
+    );
+
+    land(alice, &["-m", "feat: tidy up"]);
+    assert_eq!(
+        last(alice, "%B"),
+        "feat: tidy up\n\n* feat!: drop the loader\n\nBREAKING CHANGE: drop the loader"
+    );
 }
 
 #[test]
@@ -114,7 +140,7 @@ fn an_author_who_goes_on_proposes_only_what_is_new_also_after_a_revert() {
     alice.no(6, "NOTHING_TO_PROPOSE", &["propose", "-m", "First"]);
     alice.commit("b", "b, edited");
     land(alice, &["-m", "Second"]);
-    assert_eq!(last(alice, "%B"), "Second");
+    assert_eq!(last(alice, "%B"), "Second\n\n* b");
 
     land_aside(alice, "Take a back", || {
         alice.git(&["rm", "-q", "a"]);

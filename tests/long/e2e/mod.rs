@@ -53,6 +53,7 @@ mod next_commands;
 mod notifications;
 mod objections;
 mod one_clone;
+mod one_message;
 mod one_person;
 mod own_hooks;
 mod own_override;

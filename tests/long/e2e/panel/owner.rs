@@ -304,7 +304,7 @@ fn dispute_and_move_main(panel: &Panel) -> String {
     let other = panel.world.seat("forge", server.to_str().unwrap());
     other.join("forge");
     let commit = other.commit("code", "fine");
-    other.ok(&["propose", "-m", "Other"]);
+    other.ok(&["propose"]);
     panel.wait(|| panel.world.git(&server, &["rev-parse", "main"]) == commit);
     change
 }

@@ -45,6 +45,13 @@ impl Objects {
     }
 }
 
+/// Returns whether Git reads trailers in this paragraph, if it is the last one of a message.
+pub fn is_trailer_block(paragraph: &str) -> bool {
+    // Only a NUL makes this fail, and no message has one.
+    git2::message_trailers_bytes(format!("Subject\n\n{paragraph}\n"))
+        .is_ok_and(|trailers| !trailers.is_empty())
+}
+
 /// A commit in UTF-8, split into its headers and its message.
 pub struct CommitText {
     headers: String,

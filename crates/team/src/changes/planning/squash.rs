@@ -7,7 +7,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::limits;
 use git_quorum_repository::repo::objects::history::CommitText;
 use git_quorum_repository::repo::{Ident, MergeOutcome, Objects};
-use git_quorum_repository::store::{commit_message, is_well_formed, well_formed_author};
+use git_quorum_repository::store::{is_well_formed, well_formed_author};
 
 use super::branch::Branch;
 use crate::changes::workspace::same_work::person;
@@ -73,9 +73,15 @@ impl<'a> Squash<'a> {
         self.commits.iter().any(|it| title_of(it) == title)
     }
 
+    /// Returns whether a proposal in these words adds nothing to the messages of the commits.
+    pub(crate) fn says(&self, title: &str, text: &str) -> bool {
+        self.has_subject(title) && self.text(title, None) == text
+    }
+
     /// Returns the text of the proposal. It credits the authors of all commits but the first.
     pub(crate) fn text(&self, title: &str, description: Option<&str>) -> String {
-        let (mut people, mut messages) = (Vec::<String>::new(), Vec::new());
+        let mut people = Vec::<String>::new();
+        let mut messages = Vec::new();
         // Like `git commit -m`, a title may be a whole message.
         let subject = title.lines().next().unwrap_or_default();
         if subject != title && description.is_none() {
@@ -97,9 +103,10 @@ impl<'a> Squash<'a> {
         compose(subject, description, &messages, &co_authors)
     }
 
-    /// Returns whether the tip can be proposed as it is.
+    /// Returns whether the tip has the parent and the author that the one commit would have.
     pub(crate) fn is_needless(&self) -> Result<bool> {
-        let (objects, tip) = (self.session.loaded.objects(), self.branch.tip);
+        let objects = self.session.loaded.objects();
+        let tip = self.branch.tip;
         Ok(objects.parents(tip)? == [self.from] && well_formed_author(objects, tip)?.is_some())
     }
 
@@ -111,12 +118,7 @@ impl<'a> Squash<'a> {
     }
 
     /// Stores the commit. It has the author of the first commit, and the committer of the last one.
-    pub(crate) fn store(
-        &self,
-        tree: Oid,
-        (title, text): (&str, &str),
-        by: &MemberName,
-    ) -> Result<Oid> {
+    pub(crate) fn store(&self, tree: Oid, message: &str, by: &MemberName) -> Result<Oid> {
         let objects = self.session.loaded.objects();
         let from = self.from;
         let time = time_of(objects, from, self.branch.tip)?;
@@ -132,7 +134,6 @@ impl<'a> Squash<'a> {
         if !is_well_formed(&committer) {
             committer = at_time(&author);
         }
-        let message = commit_message(title, text);
         let raw = format!(
             "tree {tree}\nparent {from}\nauthor {author}\ncommitter {committer}\n\n{message}"
         );

@@ -11,7 +11,6 @@ mod footing;
 mod jj;
 mod landed_start;
 pub(crate) mod local_change;
-mod manners;
 mod new_credentials;
 mod old_base;
 mod other_history;

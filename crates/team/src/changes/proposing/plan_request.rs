@@ -123,7 +123,11 @@ impl Survey<'_> {
         };
         // A script that repeats `--wait` must not replace its change for a date in the description.
         let corrects_text = match (&request.text, session.loaded.tally.ref_change(view.id)) {
-            (Some(text), Some(old)) => top == Top::Stacks && !old.text.contains(text.trim()),
+            (Some(text), Some(old)) => {
+                // The footers of her commits may stand between its paragraphs.
+                let mut paragraphs = text.trim().split("\n\n");
+                top == Top::Stacks && !paragraphs.all(|paragraph| old.text.contains(paragraph))
+            }
             _ => false,
         };
         Ok(corrects_title

@@ -13,7 +13,6 @@ use super::file_sizes::check_file_sizes;
 use super::footing::{Footing, Unsigned, check_not_below, start_on};
 use super::landed_start::check_starts_at_landed;
 use super::local_change::{cannot_stack, check_options, starting_commit};
-use super::manners::manners;
 use super::new_credentials::{refuse_credentials_in_files, refuse_credentials_in_upload};
 use super::old_base::old_bases;
 use super::other_history::check_has_no_other_history;
@@ -49,6 +48,7 @@ use crate::masking::mask;
 use crate::session::Session;
 use crate::session::writer::Writer;
 use crate::{Code, Note, hints};
+use git_quorum_repository::store::commit_message;
 
 /// A request whose names are looked up.
 pub(super) struct Order<'a> {
@@ -364,6 +364,12 @@ impl Order<'_> {
         if squashes {
             let whole = squash.insert(Squash::of(session, &branch, parent)?);
             self.describe_squash(session, whole, borrowed.as_ref(), ready)?;
+        } else if is_linear(session)? {
+            // Even a kept commit is renewed as a cherry-pick, if it is the only one.
+            let kept = Squash::of(session, &branch, parent)?;
+            if kept.is_needless()? {
+                self.describe_squash(session, &kept, None, ready)?;
+            }
         }
         if let Some(id) = self.open_already(writer, &branch, &ready.wanted, squashes)? {
             return Ok(Some(Prepared::Open(id)));
@@ -444,7 +450,7 @@ impl Order<'_> {
         if session.loaded.tally.period(name).is_some() {
             return Ok(true);
         }
-        if session.charter()?.1.policy().history != History::Linear {
+        if !is_linear(session)? {
             return Ok(false);
         }
         // After a squash, the next merge of the same two branches would conflict with this one.
@@ -464,7 +470,12 @@ impl Order<'_> {
     ) -> Result<()> {
         let wanted = &mut ready.wanted;
         let description = self.intent.description.as_deref();
-        manners(session)?.fit_title(squash, &mut wanted.title);
+        // Where a single commit keeps its subject, its cherry-pick must get the same one.
+        if (self.keep_commits || session.is_author_of_panel())
+            && let Some(subject) = squash.only_subject()
+        {
+            wanted.title = subject;
+        }
         wanted.text = squash.text(&wanted.title, description);
         if let (Some(end), None) = (wanted.title.find('\n'), description) {
             wanted.title.truncate(end);
@@ -552,6 +563,10 @@ impl Order<'_> {
     }
 }
 
+fn is_linear(session: &Session) -> Result<bool> {
+    Ok(session.charter()?.1.policy().history == History::Linear)
+}
+
 /// Returns the options with which an author keeps her commits.
 fn keeping(has_moved: bool) -> &'static str {
     if has_moved {
@@ -573,7 +588,7 @@ fn stack_into(
     let start = footing.start;
     if let Some(squash) = squash {
         squash_into(ready, merger, squash, branch, start)?;
-        if session.charter()?.1.policy().history != History::Linear {
+        if !is_linear(session)? {
             ready
                 .notes
                 .retain(|it| !matches!(it, Note::Squashed { .. }));
@@ -598,22 +613,34 @@ fn squash_into(
     branch: &Branch,
     from: Oid,
 ) -> Result<()> {
-    let (session, name, tip) = (merger.writer.session(), merger.name, branch.tip);
+    let session = merger.writer.session();
+    let name = merger.name;
+    let tip = branch.tip;
     let objects = session.loaded.objects();
     check_has_commits(merger, branch, from)?;
-    let keeps_subject = manners(session)?.keeps_subject(squash, &ready.wanted.title);
-    if keeps_subject && squash.is_needless()? {
+    // A cherry-pick gets the words of the proposal, so her own commit can stay only if it has them
+    // too. Without `carry_over` there are no cherry-picks, and her commit keeps its signature.
+    let has_one_message = squash.says(&ready.wanted.title, &ready.wanted.text)
+        || !session.charter()?.1.rules().carry_over;
+    let is_one_commit = squash.is_needless()?;
+    if has_one_message && is_one_commit {
         return Ok(());
     }
     if !objects.is_ancestor(from, tip)? && !session.repo.have_common_history(from, tip)? {
         return Err(not_descendant(session, name, from, tip)?);
     }
-    let tree = new_tree(merger, squash, branch, from)?;
-    if !keeps_subject && merger.runs_hooks {
+    // Only its message changes, so it may be empty, like a commit that ratifies a value.
+    let tree = if is_one_commit {
+        objects.tree_of(tip)?
+    } else {
+        new_tree(merger, squash, branch, from)?
+    };
+    // Her hooks saw the subjects of her commits when she made them.
+    if !squash.has_subject(&ready.wanted.title) && merger.runs_hooks {
         own_hooks::edit_message(merger.writer.workspace(), &mut ready.wanted)?;
     }
-    let words = (ready.wanted.title.as_str(), ready.wanted.text.as_str());
-    let made = squash.store(tree, words, merger.writer.member())?;
+    let message = commit_message(&ready.wanted.title, &ready.wanted.text);
+    let made = squash.store(tree, &message, merger.writer.member())?;
     ready.wanted.to = Some(made);
     ready.sources.push(tip);
     ready.notes.push(Note::Squashed {

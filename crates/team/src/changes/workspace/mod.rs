@@ -3,6 +3,7 @@
 pub(crate) mod attendance;
 pub(crate) mod borrowed;
 pub mod commits;
+pub(crate) mod footers;
 pub(crate) mod lookup;
 pub(crate) mod proposed_commit;
 pub(crate) mod rewrites;

@@ -1,7 +1,8 @@
 //! The text of a proposal under linear history. It becomes the body of the commit that lands.
 
-use git_quorum_core::ledger::limits::{TEXT_BYTES, TITLE_BYTES};
+use git_quorum_core::ledger::limits::TEXT_BYTES;
 
+use super::footers::{Body, Footer, join_paragraphs};
 use crate::excerpt::clipped;
 
 /// The words with which a message keeps forges from running their CI.
@@ -17,8 +18,7 @@ pub(crate) const SKIP_CI: [&str; 5] = [
 pub(crate) struct Message {
     /// The first paragraph as one line, as Git shows it.
     pub subject: String,
-    prose: String,
-    trailers: Vec<String>,
+    pub body: Body,
 }
 
 impl Message {
@@ -26,46 +26,73 @@ impl Message {
         let clean = message.replace(|c: char| c.is_control() && c != '\n' && c != '\t', "");
         let whole = clean.trim();
         let (subject, body) = whole.split_once("\n\n").unwrap_or((whole, ""));
-        let (prose, trailers) = split_trailers(body.trim_start_matches('\n'));
         Self {
             subject: Vec::from_iter(subject.lines().map(str::trim)).join(" "),
-            prose: prose.to_owned(),
-            trailers,
+            body: Body::parse(body),
         }
+    }
+
+    /// Returns the subject as an item of a list. That is empty if it says nothing beside the title.
+    fn item(&self, title: &str) -> String {
+        if self.subject.is_empty()
+            || self.subject.eq_ignore_ascii_case(title)
+            || is_fix(&self.subject)
+        {
+            return String::new();
+        }
+        format!("* {}", self.subject)
+    }
+
+    /// Returns its footers. Tools read a `!` only in the title, so a footer may take its place.
+    fn footers(&self, title: &str) -> Vec<Footer> {
+        let mut footers = self.body.footers.clone();
+        if let Some(description) = breaking_change(&self.subject)
+            && breaking_change(title).is_none()
+            && !footers.iter().any(Footer::is_breaking)
+        {
+            footers.insert(0, Footer::breaking_change(description));
+        }
+        footers
     }
 }
 
-/// Returns the description, or else the messages, and then each trailer once. Messages are cut so
-/// that the trailers fit. A description is never cut.
+/// Returns the description, or else the messages, and then each footer once. Messages are cut so
+/// that the footers fit. A description is never cut.
 pub(crate) fn compose(
     title: &str,
     description: Option<&str>,
     messages: &[Message],
     co_authors: &[String],
 ) -> String {
-    let (described, given) = split_trailers(description.unwrap_or_default());
-    let credits = co_authors.iter().map(|it| format!("Co-authored-by: {it}"));
-    let of_commits = messages.iter().flat_map(|it| it.trailers.iter().cloned());
-    let mut room = TEXT_BYTES.saturating_sub(described.len() + 2);
-    let mut trailers: Vec<String> = Vec::new();
-    for (index, trailer) in given
-        .iter()
-        .cloned()
-        .chain(of_commits)
-        .chain(credits)
-        .enumerate()
-    {
-        let is_new = !trailers.iter().any(|it| says_the_same(it, &trailer));
-        if is_new && (trailer.len() < room || index < given.len()) {
-            room = room.saturating_sub(trailer.len() + 1);
-            trailers.push(trailer);
+    let described = Body::parse(description.unwrap_or_default());
+    let mut footers = described.footers.clone();
+    footers.extend(messages.iter().flat_map(|message| message.footers(title)));
+    footers.extend(co_authors.iter().map(|person| Footer::co_author(person)));
+    let replaced_subject = match messages {
+        [only] if !is_provisional(&only.subject) => only.item(title),
+        _ => String::new(),
+    };
+    if !described.prose.is_empty() {
+        let both = join_paragraphs([&replaced_subject, &described.text]);
+        let fits = both.len() <= TEXT_BYTES;
+        let start = if fits { Body::parse(&both) } else { described };
+        return start.with_footers(&footers, TEXT_BYTES);
+    }
+    // One commit keeps its layout, because it may land as it is.
+    if let [only] = messages {
+        let start = Body::parse(&join_paragraphs([&replaced_subject, &only.body.text]));
+        let whole = start.with_footers(&footers, usize::MAX);
+        if whole.len() <= TEXT_BYTES {
+            return whole;
         }
     }
-    let mut prose = described.to_owned();
-    if prose.is_empty() {
-        prose = clipped(prose_of(title, messages), room);
+    let end = Body::default().with_footers(&footers, TEXT_BYTES);
+    let mut parts = Vec::new();
+    for message in messages {
+        parts.extend([message.item(title), message.body.prose.clone()]);
     }
-    paragraphs([prose.trim_end(), &trailers.join("\n")])
+    let room = TEXT_BYTES.saturating_sub(end.len() + 2);
+    join_paragraphs([clipped(join_paragraphs(parts), room).trim_end(), &end])
 }
 
 /// Returns the message of a commit that is not the last one. It must not turn CI off for the others.
@@ -76,23 +103,6 @@ pub(crate) fn without_skip_ci(mut message: String) -> String {
         }
     }
     message
-}
-
-/// The body of one commit, or a list of several commits. That also keeps a subject that no title holds.
-fn prose_of(title: &str, messages: &[Message]) -> String {
-    if let [only] = messages
-        && only.subject.len() <= TITLE_BYTES
-    {
-        return only.prose.clone();
-    }
-    let mut parts = Vec::new();
-    for Message { subject, prose, .. } in messages {
-        if !is_fix(subject) && !subject.is_empty() && subject != title {
-            parts.push(format!("* {subject}"));
-        }
-        parts.push(prose.clone());
-    }
-    paragraphs(parts.iter().map(String::as_str))
 }
 
 fn is_fix(subject: &str) -> bool {
@@ -112,52 +122,26 @@ pub(crate) fn rank_as_title(subject: &str) -> u8 {
     let start = subject.split_once(": ").map_or("", |it| it.0);
     match start.split('(').next().unwrap_or_default() {
         _ if is_provisional(subject) => 0,
-        _ if start.ends_with('!') => 4,
+        _ if breaking_change(subject).is_some() => 4,
         "build" | "chore" | "ci" | "docs" | "refactor" | "style" | "test" => 1,
         "fix" | "perf" => 2,
         _ => 3,
     }
 }
 
-/// A commit has one `Change-Id` at most.
-fn says_the_same(a: &str, b: &str) -> bool {
-    a.eq_ignore_ascii_case(b) || (a.starts_with("Change-Id: ") && b.starts_with("Change-Id: "))
-}
-
-fn paragraphs<'a>(parts: impl IntoIterator<Item = &'a str>) -> String {
-    let filled: Vec<_> = parts.into_iter().filter(|it| !it.is_empty()).collect();
-    filled.join("\n\n")
-}
-
-/// Splits off the last paragraph if it consists of trailers, or has a sign-off.
-pub(crate) fn split_trailers(body: &str) -> (&str, Vec<String>) {
-    let whole = body.trim_end();
-    let (prose, last) = whole.rsplit_once("\n\n").unwrap_or(("", whole));
-    let mut trailers: Vec<String> = Vec::new();
-    for line in last.lines() {
-        match trailers.last_mut() {
-            Some(folded) if line.starts_with([' ', '\t']) => *folded += &format!("\n{line}"),
-            _ => trailers.push(line.to_owned()),
-        }
-    }
-    let has_sign_off = trailers.iter().any(|it| it.starts_with("Signed-off-by: "));
-    if has_sign_off || trailers.iter().all(|it| is_trailer(it)) {
-        (prose, trailers)
-    } else {
-        (whole, Vec::new())
-    }
-}
-
-fn is_trailer(line: &str) -> bool {
-    let (key, _) = line.split_once(": ").unwrap_or_default();
-    !key.is_empty()
-        && key
-            .bytes()
-            .all(|it| it.is_ascii_alphanumeric() || it == b'-')
+/// Returns what follows the `!: ` in a subject such as `feat(api)!: drop the old loader`.
+fn breaking_change(subject: &str) -> Option<&str> {
+    let (start, description) = subject.split_once(": ")?;
+    let kind = start.strip_suffix('!')?.split('(').next()?;
+    kind.chars()
+        .all(|c| c.is_ascii_alphanumeric())
+        .then_some(description)
 }
 
 #[cfg(test)]
 mod tests {
+    use git_quorum_core::ledger::limits::TITLE_BYTES;
+
     use super::*;
 
     const SIGNED: &str = "Signed-off-by: Ann <ann@example.org>";
@@ -177,7 +161,7 @@ mod tests {
     #[test]
     fn a_subject_is_the_first_paragraph_and_one_that_no_title_holds_stays_in_the_body() {
         assert_eq!(Message::parse("One\r\ntwo\r\n\r\nBody.").subject, "One two");
-        assert_eq!(text(None, &["One\ntwo\n\nBody."]), "Body.");
+        assert_eq!(text(None, &["One\ntwo\n\nBody."]), "* One two\n\nBody.");
         let long = "x".repeat(TITLE_BYTES + 1);
         assert_eq!(text(None, &[&long]), format!("* {long}"));
     }
@@ -211,8 +195,16 @@ mod tests {
     }
 
     #[test]
+    fn the_mark_of_a_breaking_change_outlives_its_subject() {
+        assert_eq!(
+            text(Some("Why."), &[&format!("feat(api)!: drop it\n\n{SIGNED}")]),
+            format!("* feat(api)!: drop it\n\nWhy.\n\nBREAKING CHANGE: drop it\n\n{SIGNED}")
+        );
+    }
+
+    #[test]
     fn long_bodies_make_room_for_the_trailers() {
-        let message = format!("One\n\n{}\u{1b}\n\n{SIGNED}\n", "é".repeat(TEXT_BYTES));
+        let message = format!("Title\n\n{}\u{1b}\n\n{SIGNED}\n", "é".repeat(TEXT_BYTES));
         let text = text(None, &[&message]);
         assert!((TEXT_BYTES - 4..=TEXT_BYTES).contains(&text.len()));
         assert!(text.ends_with(&format!("é…\n\n{SIGNED}")));

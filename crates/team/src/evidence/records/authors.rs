@@ -14,7 +14,7 @@ use crate::Result;
 use crate::changes::forge::request::is_web_address;
 use crate::changes::messages::notice_format::Observation;
 use crate::changes::versions::notices::claimed_branch;
-use crate::changes::workspace::squash_text::split_trailers;
+use crate::changes::workspace::squash_text::Message;
 use crate::evidence::merges::commits::RequestFact;
 
 /// The trailers with which agents and people take credit.
@@ -149,10 +149,9 @@ pub(super) fn co_authors(
 }
 
 fn credited_in(message: &str) -> Vec<String> {
-    let (_title, body) = message.split_once("\n\n").unwrap_or_default();
     let mut names = Vec::new();
-    for trailer in split_trailers(body).1 {
-        let (key, person) = trailer.split_once(':').unwrap_or_default();
+    for footer in Message::parse(message).body.footers {
+        let (key, person) = footer.parts();
         let name = person.split(['<', '\n']).next().unwrap_or_default().trim();
         if CREDITS.iter().any(|it| it.eq_ignore_ascii_case(key)) && !name.is_empty() {
             names.push(name.to_owned());
