@@ -1,5 +1,6 @@
 //! An HTTP server that behaves like a GitHub Enterprise Server with the repository `acme/app`.
 
+mod actions;
 pub mod app;
 mod graphql;
 mod operations;
@@ -15,6 +16,7 @@ use std::thread::JoinHandle;
 use git_quorum_forge::{Address, App, Forge, Kind, Network, Token, connect, connect_as_app};
 use serde_json::{Value, json};
 
+pub use self::actions::Push;
 pub use self::state::{State, commit, user};
 use testutils::openapi::Call;
 

@@ -1,11 +1,13 @@
 //! A team whose tests are GitHub's workflows. The mock is the API, and a bare repository gets the
 //! pushes.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Value, json};
 use testutils::fixtures::team::{Watcher, app, has_landed, soon};
 use testutils::world::{Seat, id};
 
-use crate::mock::{Mock, Reply, TOKEN, commit};
+use crate::mock::{Mock, Push, Reply, TOKEN, commit};
 
 const RUNS: &str = "actions/list-workflow-runs-for-repo";
 
@@ -22,12 +24,18 @@ struct Story {
 
 impl Story {
     fn new() -> Self {
+        Self::with_workflows(&[])
+    }
+
+    /// The check names `ci.yml` and `lint.yml`, which have no jobs unless they are among these files.
+    fn with_workflows(files: &[(&str, &str)]) -> Self {
         let mock = Mock::start();
         let tester = app();
         std::fs::create_dir_all(tester.dir.join(".github/workflows")).unwrap();
         for file in ["ci.yml", "lint.yml"] {
             tester.commit(&format!(".github/workflows/{file}"), "on: push\n");
         }
+        commit_workflows(&tester, files);
         tester.git(&["push", "-q", "origin", "HEAD:main"]);
         let url = format!("{}/acme/app", mock.state().site);
         let token_file = tester.world.path("token");
@@ -38,6 +46,7 @@ impl Story {
 
         let server = tester.world.path("server.git");
         let author = tester.world.seat("ann", server.to_str().unwrap());
+        author.git(&["config", "quorum.ciUrl", &url]);
         let request = author.ok(&[
             "join",
             "--as",
@@ -94,6 +103,21 @@ impl Story {
         }));
     }
 
+    /// Lets the mock run a workflow, as if a commit had been pushed to the scratch branch.
+    fn run_workflow(&self, seat: &Seat, commit: &str, file: &str) -> BTreeMap<String, Value> {
+        let directory = seat.world.path("runner");
+        let path = directory.to_str().unwrap();
+        seat.git(&["worktree", "add", "-q", "--detach", path, commit]);
+        let push = Push {
+            directory: &directory,
+            branch: &self.branch,
+            commit,
+        };
+        let jobs = self.mock.state().run_workflow(&push, file);
+        seat.git(&["worktree", "remove", path]);
+        jobs
+    }
+
     fn scratch_branches(&self) -> String {
         let pattern = "refs/heads/quorum-ci/*";
         self.author.git(&["ls-remote", "origin", pattern])
@@ -106,6 +130,12 @@ impl Story {
         self.author.sync();
         self.author
             .works(&format!("git quorum show {}", self.change))
+    }
+}
+
+fn commit_workflows(seat: &Seat, files: &[(&str, &str)]) {
+    for (file, text) in files {
+        seat.commit(&format!(".github/workflows/{file}"), text);
     }
 }
 
@@ -216,11 +246,6 @@ fn propose_refuses_a_change_that_keeps_a_named_workflow_from_testing_it() {
             "would deploy",
         ),
     ] {
-        author.git(&[
-            "config",
-            "quorum.ciUrl",
-            &story.tester.git(&["config", "quorum.ciUrl"]),
-        ]);
         author.git(&["switch", "-qC", "other", "origin/main"]);
         let file = ".github/workflows/ci.yml";
         match text {
@@ -231,4 +256,84 @@ fn propose_refuses_a_change_that_keeps_a_named_workflow_from_testing_it() {
         let run = author.run(&["propose"]);
         assert!(run.code != 0 && run.err.contains(words), "{words}: {run:?}");
     }
+}
+
+#[test]
+fn the_author_reads_the_called_job_that_has_failed_and_not_the_one_that_sums_it_up() {
+    let caller = "on: push\njobs:\n  tests: {uses: ./.github/workflows/tests.yml}";
+    let called = "on: workflow_call\njobs:
+        summary: {needs: unit, if: always(), steps: [{run: 'false'}]}
+        unit: {steps: [{run: echo got 5; test ! -e one}]}";
+    let story = Story::with_workflows(&[("ci.yml", caller), ("tests.yml", called)]);
+    story.run_workflow(&story.tester, &story.commit, "ci.yml");
+    // The job with the lowest id must not win.
+    story.mock.state().jobs[1]["id"] = json!(0);
+    let shown = story.after_waiting(60);
+    for words in ["failed in the job tests / unit", "got 5"] {
+        assert!(shown.contains(words), "{words}: {shown}");
+    }
+}
+
+#[test]
+fn the_testers_own_commits_pass_a_linter_of_messages() {
+    // These are the merges that commitlint skips.
+    let linter = "on: push\njobs:\n  messages:\n    steps:
+        - run: git log -2 --first-parent --format=%s | grep -cE '^Merge .+ into .+' | grep -x 2";
+    let story = Story::with_workflows(&[
+        ("ci.yml", "on: push\njobs: {test: {}}"),
+        ("lint.yml", linter),
+    ]);
+    for file in ["ci.yml", "lint.yml"] {
+        story.run_workflow(&story.tester, &story.commit, file);
+    }
+    let shown = story.after_waiting(60);
+    assert!(has_landed(&story.tester, "one"), "{shown}");
+}
+
+#[test]
+fn propose_refuses_exactly_the_calls_that_deploy_or_skip_their_tests_on_the_forge() {
+    let story = Story::new();
+    let author = &story.author;
+    let called =
+        "on: {workflow_call: {inputs: {ships: {default: false}, tests: {default: true}}}}\n\
+        jobs:
+        ship: {if: inputs.ships, environment: production}
+        test: {if: inputs.tests}";
+    let deploys = Some("--deploying-job all/ship");
+    let skips = Some("--optional-job all/test");
+    let repository = "github.event.pull_request.head.repo.full_name";
+    for (input, value, refusal) in [
+        ("ships", "true", deploys),
+        ("ships", "github.ref != 'refs/heads/main'", deploys),
+        ("ships", "github.ref == 'refs/heads/main'", None),
+        (
+            "tests",
+            &format!("{repository} == github.repository"),
+            skips,
+        ),
+        ("tests", &format!("{repository} != github.repository"), None),
+        ("tests", "vars.ALL || github.event.number", skips),
+    ] {
+        let caller = format!(
+            "on: push\njobs:\n  all:\n    uses: ./.github/workflows/all.yml\n    \
+             with:\n      {input}: ${{{{ {value} }}}}\n"
+        );
+        author.git(&["switch", "-qC", "other", "origin/main"]);
+        commit_workflows(author, &[("all.yml", called), ("ci.yml", &caller)]);
+        let jobs = story.run_workflow(author, "HEAD", "ci.yml");
+        let is_safe = jobs["all / ship"] == "skipped" && jobs["all / test"] == "success";
+        assert_eq!(is_safe, refusal.is_none(), "{value}: {jobs:?}");
+        let run = author.run(&["propose", "--dry-run", "-m", "Call a workflow"]);
+        assert_eq!(run.code == 0, is_safe, "{value}: {run:?}");
+        assert!(run.err.contains(refusal.unwrap_or_default()), "{run:?}");
+    }
+}
+
+#[test]
+fn doctor_names_a_called_workflow_of_another_repository() {
+    let workflow = "acme/shared/.github/workflows/release.yml@v1";
+    let caller = format!("on: push\njobs:\n  release: {{uses: {workflow}}}");
+    let story = Story::with_workflows(&[("ci.yml", &caller)]);
+    let report = story.author.run(&["doctor"]).out;
+    assert!(report.contains(workflow), "{report}");
 }

@@ -13,7 +13,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{CheckState, Run, Status};
-pub use blame::{Blame, JobRules, suspects};
+pub use blame::{Blame, JobRules, is_within, suspects};
 use jobs::is_job_of;
 pub use jobs::{event_of_job, runs_of_jobs};
 pub use log::error_excerpt;

@@ -74,9 +74,11 @@ fn parse_job(key: &str) -> Result<String, &'static str> {
     if key.is_empty()
         || !key
             .chars()
-            .all(|it| it.is_ascii_alphanumeric() || "-_".contains(it))
+            .all(|it| it.is_ascii_alphanumeric() || "-_/".contains(it))
     {
-        return Err("name one job by its key below `jobs`, and repeat the option for each");
+        return Err(
+            "name one job by its key below `jobs`, or a called one as CALLER/KEY, and repeat the option for each",
+        );
     }
     Ok(key.to_owned())
 }

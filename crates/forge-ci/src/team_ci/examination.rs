@@ -16,7 +16,7 @@ use super::connection::{address_of, log_in};
 use super::failed_read::failed_read;
 use super::obstacles::{refusal, refuse_obstacles};
 use super::results::ForgeCi;
-use crate::workflows::{find_directory, read_workflows};
+use crate::workflows::{Caveat, find_directory, read_workflows};
 
 /// Fails unless each named workflow of a commit runs on every push of a tester. Returns warnings.
 /// `command` is the start of the one that takes other names.
@@ -39,13 +39,12 @@ pub fn examine_workflows(
     let workflows = read_workflows(&repo.objects()?, address.kind, commit)?;
     let mut warnings = Vec::new();
     for file in names.workflows() {
-        let jobs = workflows.on_test_branches(file, names);
+        let examined = workflows.on_test_branches(file, names);
         let place = format!("In {}", commit.short());
-        for job in jobs.map_err(|it| refusal(&place, file, &it, names, command))? {
-            warnings.push(quote::line(&format!(
-                "The job {job} of {file} has a step that only a pull request runs. If that step has \
-                 tests, the check passes without them."
-            )));
+        for caveat in
+            examined.map_err(|obstacle| refusal(&place, file, &obstacle, names, command))?
+        {
+            warnings.push(quote::line(&warning(file, &caveat)));
         }
     }
     for context in names.statuses() {
@@ -54,6 +53,19 @@ pub fn examine_workflows(
         ));
     }
     Ok(warnings)
+}
+
+fn warning(file: &str, caveat: &Caveat) -> String {
+    match caveat {
+        Caveat::LosesStep { job } => format!(
+            "The job {job} of {file} has a step that only a pull request runs. If that step has \
+             tests, the check passes without them."
+        ),
+        Caveat::CallsUnread { job, workflow } => format!(
+            "The job {job} of {file} calls {workflow}, which git-quorum has not read. Make sure \
+             that it skips no tests and deploys nothing on a push below {CI_BRANCHES}."
+        ),
+    }
 }
 
 /// Fails if a change keeps a named workflow from testing it. What is wrong without the change too is

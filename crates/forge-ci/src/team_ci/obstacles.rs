@@ -43,8 +43,8 @@ fn full_path(objects: &Objects, kind: Kind, commit: Oid, file: &str) -> Result<O
     };
     let workflows = read_workflows(objects, kind, commit)?;
     Ok(workflows
-        .named(file)
-        .map(|it| format!("{directory}/{}", it.path)))
+        .path_of(file)
+        .map(|path| format!("{directory}/{path}")))
 }
 
 /// `place` begins the message. `command` is the start of the one that takes other names.
@@ -99,7 +99,7 @@ pub(super) fn refusal(
             named.optional_jobs.extend_from_slice(jobs);
             (
                 format!(
-                    "skips jobs on a push below {CI_BRANCHES} that a pull request would start: {}",
+                    "can skip jobs on a push below {CI_BRANCHES} that a pull request would start: {}",
                     with_and(jobs)
                 ),
                 format!(

@@ -11,7 +11,7 @@ use git_quorum_team::runtime::jobs::ci::{CiFailure, CiPass, CiReader, CiReading,
 
 use super::failed_read::failed_read;
 use super::obstacles::refuse_obstacles;
-use crate::workflows::{Workflows, read_workflows};
+use crate::workflows::{Jobs, Workflows, read_workflows};
 
 /// How much of the end of a job's log is read, in bytes. The clean-up follows the error.
 const TAIL_BYTES: usize = 1 << 20;
@@ -70,6 +70,12 @@ impl ForgeCi {
         read_workflows(&self.repo.objects()?, self.forge.address().kind, commit)
     }
 
+    fn declared_jobs(&self, name: &CiName, commit: Oid) -> Result<Jobs> {
+        let workflows = self.workflows_of(commit)?;
+        let path = workflows.path_of(name.as_str());
+        Ok(path.map(|path| workflows.jobs_of(path)).unwrap_or_default())
+    }
+
     /// A forge does not know a stand-in before its push. It says the same to a token that may not read,
     /// so the proposed commit must tell the two apart.
     fn statuses_of(&self, commit: Oid) -> Result<Vec<Status>> {
@@ -108,7 +114,7 @@ impl ForgeCi {
         let mut found = Vec::new();
         for &name in names {
             if is_workflow(name) {
-                let path = workflows.named(name.as_str()).map(|it| it.path);
+                let path = workflows.path_of(name.as_str());
                 let own = runs.iter().filter(|it| Some(it.path.as_str()) == path);
                 let newest = own.map(|it| &it.run).max_by_key(|it| (it.id, it.attempt));
                 found.extend(newest.map(|run| Found {
@@ -190,17 +196,11 @@ impl ForgeCi {
                 _ => CiState::NoResult(ending(found, "was cancelled")),
             });
         };
-        let workflows = self.workflows_of(commit)?;
-        let file = workflows.named(found.name.as_str());
-        let mut digest_before = None;
-        if let Some(before) = self.repo.objects()?.parents(commit)?.first() {
-            digest_before = self
-                .workflows_of(*before)?
-                .named(found.name.as_str())
-                .map(|it| it.digest);
-        }
-        let is_edited = file.as_ref().map(|it| it.digest) != digest_before;
-        let declared = file.map(|it| it.jobs.clone()).unwrap_or_default();
+        let declared = self.declared_jobs(found.name, commit)?;
+        let is_edited = match self.repo.objects()?.parents(commit)?.first() {
+            Some(before) => self.declared_jobs(found.name, *before)? != declared,
+            None => true,
+        };
         let jobs = self.checked(self.forge.jobs(run))?;
         let blame = Blame::of(&jobs, |job| declared.rules_of(job), is_edited);
         let mut failure = ending(found, &blame.words());

@@ -44,7 +44,7 @@ pub struct Expectation {
     pub chores: BTreeSet<String>,
     /// The jobs of each workflow, by its file.
     pub jobs: BTreeMap<String, Jobs>,
-    /// The workflows that the request adds or edits.
+    /// The workflows that the request adds or edits, and those that call them.
     pub edited: BTreeSet<String>,
 }
 
@@ -104,7 +104,7 @@ impl Expectation {
                 names.push(file);
             }
             for name in names {
-                let basis = basis(workflow, versions.head.0.get(path), occasion);
+                let basis = basis(workflow, versions.head.files.get(path), occasion);
                 expectation.awaited.insert(name.clone(), basis);
             }
             if waits_for_closing(workflow) {
@@ -121,25 +121,21 @@ impl Expectation {
             .retain(|name, _| !expectation.ignored.contains(name));
 
         // Gitea runs the files of the head, so their titles win.
-        for workflow in versions.target.0.values().chain(versions.head.0.values()) {
-            expectation
-                .titles
-                .insert(workflow.file.clone(), workflow.title.clone());
-            expectation
-                .jobs
-                .insert(workflow.file.clone(), workflow.jobs.clone());
+        for version in [versions.target, versions.head] {
+            for (path, workflow) in &version.files {
+                let file = &workflow.file;
+                expectation
+                    .titles
+                    .insert(file.clone(), workflow.title.clone());
+                expectation.jobs.insert(file.clone(), version.jobs_of(path));
+            }
         }
-        for (path, workflow) in &versions.head.0 {
-            if versions
-                .base
-                .0
-                .get(path)
-                .is_none_or(|old| old.digest != workflow.digest)
-            {
+        for (path, workflow) in &versions.head.files {
+            if versions.base.jobs_of(path) != versions.head.jobs_of(path) {
                 expectation.edited.insert(workflow.file.clone());
             }
         }
-        for workflow in versions.target.0.values() {
+        for workflow in versions.target.files.values() {
             let file = &workflow.file;
             match demand(workflow, occasion) {
                 _ if expectation.ignored.contains(file) || choice.disabled.contains(file) => {}
@@ -168,13 +164,14 @@ impl<'a> Versions<&'a Workflows> {
 
     /// Returns the target's workflows, with the request's own changes to their triggers.
     fn merged(self) -> BTreeMap<&'a String, &'a Workflow> {
-        let mut merged = BTreeMap::from_iter(&self.target.0);
-        merged
-            .retain(|path, _| self.head.0.contains_key(*path) || !self.base.0.contains_key(*path));
-        for (path, workflow) in &self.head.0 {
+        let mut merged = BTreeMap::from_iter(&self.target.files);
+        merged.retain(|path, _| {
+            self.head.files.contains_key(*path) || !self.base.files.contains_key(*path)
+        });
+        for (path, workflow) in &self.head.files {
             if self
                 .base
-                .0
+                .files
                 .get(path)
                 .is_none_or(|old| !old.has_triggers_of(workflow))
             {

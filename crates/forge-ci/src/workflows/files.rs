@@ -1,6 +1,7 @@
 //! The workflow files of one commit.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use git_quorum_core::id::Digest;
 use git_quorum_forge::Kind;
@@ -8,15 +9,23 @@ use git_quorum_team::detection::ci::yaml;
 use serde_json::Value;
 
 use super::advice::is_advice;
-use super::jobs::Jobs;
+use super::jobs::{JobFile, Jobs, text_at};
 use super::trigger::{Event, Firing, Occasion, Trigger};
 
 /// Stands for the branch of an ordinary request, which no filter names.
 pub(super) const SOME_BRANCH: &str = "some-branch";
 
-/// The workflows of a commit, by their paths below the forge's directory.
+/// How many other workflows GitHub lets one workflow call, also through others.
+const MOST_CALLED: usize = 50;
+
+/// The workflows of a commit.
 #[derive(Debug, Default)]
-pub struct Workflows(pub(super) BTreeMap<String, Workflow>);
+pub struct Workflows {
+    /// The directory that the forge reads.
+    pub(super) directory: &'static str,
+    /// The files by their paths below that directory.
+    pub(super) files: BTreeMap<String, Workflow>,
+}
 
 #[derive(Debug)]
 pub(super) struct Workflow {
@@ -26,9 +35,7 @@ pub(super) struct Workflow {
     pub title: String,
     /// Whether it only posts our own review.
     pub is_advice: bool,
-    pub jobs: Jobs,
-    /// The digest of its text.
-    pub digest: Digest,
+    jobs: Arc<JobFile>,
     on: Value,
     /// The error says why the file cannot be read.
     pub triggers: Result<Vec<Trigger>, String>,
@@ -52,12 +59,16 @@ impl Workflows {
         let field = |key| documents.iter().flatten().next()?.get(key).cloned();
         let on = field("on").unwrap_or_default();
         let jobs = field("jobs").unwrap_or_default();
+        let inputs = on.pointer("/workflow_call/inputs").cloned();
         let workflow = Workflow {
             file: path.rsplit('/').next().unwrap_or(path).to_owned(),
             title: yaml::texts(&field("name").unwrap_or_default()).concat(),
             is_advice: is_advice(&jobs),
-            jobs: Jobs(jobs),
-            digest: Digest::of(text.as_bytes()),
+            jobs: Arc::new(JobFile {
+                jobs,
+                inputs: inputs.unwrap_or_default(),
+                digest: Some(Digest::of(text.as_bytes())),
+            }),
             triggers: if is_commented_out(text) {
                 Ok(Vec::new())
             } else {
@@ -65,12 +76,42 @@ impl Workflows {
             },
             on,
         };
-        self.0.insert(path.to_owned(), workflow);
+        self.files.insert(path.to_owned(), workflow);
+    }
+
+    /// Returns the jobs of the file at a path, with the files of this commit that they call. There
+    /// are none if the file does not exist.
+    pub fn jobs_of(&self, path: &str) -> Jobs {
+        let Some(workflow) = self.files.get(path) else {
+            return Jobs::default();
+        };
+        let mut called = BTreeMap::new();
+        let mut pending = vec![&workflow.jobs];
+        while let Some(file) = pending.pop() {
+            for (_, job) in file.all() {
+                let uses = text_at(job, "uses");
+                if let Some(inner) = self.called_as(&uses)
+                    && called.len() < MOST_CALLED
+                    && called.insert(uses, inner.jobs.clone()).is_none()
+                {
+                    pending.push(&inner.jobs);
+                }
+            }
+        }
+        let own = workflow.jobs.clone();
+        Jobs { own, called }
+    }
+
+    /// Only `./` and `$/` mean this commit. Any other call names a repository and a ref.
+    fn called_as(&self, uses: &str) -> Option<&Workflow> {
+        let path = uses.strip_prefix("./").or(uses.strip_prefix("$/"))?;
+        self.files
+            .get(path.strip_prefix(self.directory)?.strip_prefix('/')?)
     }
 
     /// Says for each file how it applies to the requests for a branch.
     pub fn summary(&self, target: &str) -> BTreeMap<String, Applies> {
-        self.0
+        self.files
             .values()
             .map(|it| (it.file.clone(), it.applies(target, None, Firing::Fires)))
             .collect()
@@ -78,7 +119,7 @@ impl Workflows {
 
     /// Returns the files that only post our own review.
     pub fn advice(&self) -> Vec<String> {
-        let workflows = self.0.values().filter(|it| it.is_advice);
+        let workflows = self.files.values().filter(|it| it.is_advice);
         workflows.map(|it| it.file.clone()).collect()
     }
 
@@ -100,7 +141,7 @@ impl Workflows {
     /// Returns the groups of files that requests start and that have the same `name`.
     pub fn namesakes(&self, target: &str) -> Vec<Vec<&String>> {
         let mut by_title: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for workflow in self.0.values() {
+        for workflow in self.files.values() {
             if workflow.triggers.is_ok() && workflow.firing(&ordinary(target), None) > Firing::Never
             {
                 let files = by_title.entry(workflow.title.trim()).or_default();
@@ -112,7 +153,7 @@ impl Workflows {
 
     /// Returns the reason for [`Applies::Unreadable`]. It completes "because".
     pub fn why_unreadable(&self, file: &str) -> Option<&str> {
-        let mut namesakes = self.0.values().filter(|it| it.file == file);
+        let mut namesakes = self.files.values().filter(|it| it.file == file);
         namesakes.find_map(|it| it.triggers.as_ref().err().map(String::as_str))
     }
 
@@ -122,7 +163,7 @@ impl Workflows {
     }
 
     fn reporters_of(&self, name: &str) -> impl Iterator<Item = &Workflow> {
-        self.0.values().filter(move |it| it.reports_as(name))
+        self.files.values().filter(move |it| it.reports_as(name))
     }
 }
 

@@ -1,113 +1,97 @@
-//! The jobs of one workflow file.
+//! The jobs of a workflow, and those of the workflows that it calls.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
+use git_quorum_core::id::Digest;
 use git_quorum_forge::Job;
 use git_quorum_forge::ci::JobRules;
-use git_quorum_team::detection::ci::yaml::{items, texts};
+use git_quorum_team::detection::ci::yaml::texts;
 use git_quorum_team::detection::patterns::{matches, words};
 use serde_json::Value;
 
-use super::condition::Start;
+/// How many workflows GitHub lets call each other in a row, with the first one.
+pub(super) const MOST_LEVELS: usize = 10;
 
-/// The functions with which a job runs although one that it needs was skipped.
-const DESPITE_SKIPS: [&str; 2] = ["always()", "cancelled()"];
+/// What stands between the names of a calling job and a called one, in the jobs of a run.
+const BETWEEN_NAMES: &str = " / ";
 
-/// The value of `jobs`.
+/// What one file says about its jobs.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct JobFile {
+    /// The value of `jobs`.
+    pub jobs: Value,
+    /// The value of `on.workflow_call.inputs`.
+    pub inputs: Value,
+    /// The digest of the whole file. `None` if there is no file.
+    pub digest: Option<Digest>,
+}
+
+/// The files of one workflow. Two values are equal only if none of those files was edited.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Jobs(pub(super) Value);
+pub struct Jobs {
+    pub(super) own: Arc<JobFile>,
+    /// The files that it calls, also through others, by the text of `uses`.
+    pub(super) called: BTreeMap<String, Arc<JobFile>>,
+}
 
 impl Jobs {
-    fn all(&self) -> impl Iterator<Item = (&String, &Value)> {
-        self.0.as_object().into_iter().flatten()
+    /// Returns `None` if a job calls no workflow, or one that was not read.
+    pub(super) fn called_by(&self, job: &Value) -> Option<&JobFile> {
+        self.called.get(&text_at(job, "uses")).map(Arc::as_ref)
     }
 
-    fn keys_where(&self, holds: impl Fn(&str, &Value) -> bool) -> Vec<String> {
-        let found = self.all().filter(|(key, job)| holds(key, job));
-        found.map(|(key, _)| key.clone()).collect()
-    }
-
-    /// Returns the jobs that the push of a tester may start.
-    pub(super) fn started(&self) -> Vec<String> {
-        let skipped = self.skipped(Start::TesterPush);
-        self.keys_where(|key, _| !skipped.contains(key))
-    }
-
-    /// Returns those of them that have an `environment`.
-    pub(super) fn deploying(&self) -> Vec<String> {
-        let skipped = self.skipped(Start::TesterPush);
-        self.keys_where(|key, job| !skipped.contains(key) && job.get("environment").is_some())
-    }
-
-    /// Returns the jobs that a pull request may start, and the push of a tester does not.
-    pub(super) fn lost(&self) -> Vec<String> {
-        let on_request = self.skipped(Start::PullRequest);
-        let lost = &self.skipped(Start::TesterPush) - &on_request;
-        lost.into_iter().map(str::to_owned).collect()
-    }
-
-    /// Returns the started jobs of which the same holds for a step.
-    pub(super) fn with_lost_steps(&self) -> Vec<String> {
-        let skipped = self.skipped(Start::TesterPush);
-        self.keys_where(|key, job| {
-            let steps = job.get("steps").into_iter().flat_map(items);
-            let mut conditions = steps.map(|step| text_at(step, "if"));
-            !skipped.contains(key)
-                && conditions.any(|it| {
-                    Start::TesterPush.rules_out(&it) && !Start::PullRequest.rules_out(&it)
-                })
-        })
-    }
-
-    /// Returns the jobs that a start rules out, and those that are skipped with them.
-    fn skipped(&self, start: Start) -> BTreeSet<&str> {
-        let ruled_out = self
-            .all()
-            .filter(|(_, job)| start.rules_out(&text_at(job, "if")));
-        let mut pending = Vec::from_iter(ruled_out.map(|(key, _)| key.as_str()));
-        let mut skipped = BTreeSet::from_iter(pending.clone());
-        while let Some(needed) = pending.pop() {
-            for (key, job) in self.all() {
-                if needs_of(job).iter().any(|it| it == needed)
-                    && !DESPITE_SKIPS
-                        .iter()
-                        .any(|it| text_at(job, "if").contains(it))
-                    && skipped.insert(key.as_str())
-                {
-                    pending.push(key);
-                }
-            }
-        }
-        skipped
-    }
-
-    /// Returns what the file says about a job of a run.
+    /// Returns what the files say about a job of a run.
     pub fn rules_of(&self, job: &Job) -> JobRules {
-        let titled = self
-            .all()
-            .map(|(key, declared)| (title_of(key, declared), key, declared));
-        // The longest title says most about the name.
-        let found = titled
-            .filter(|(title, ..)| matches(&format!("{title}|{title} (*|{title} / *"), &job.name))
-            .max_by_key(|(title, ..)| title.len());
-        let Some((_, key, declared)) = found else {
-            return JobRules::default();
-        };
-        let minutes = text_at(declared, "timeout-minutes").parse::<u32>().ok();
-        JobRules {
-            key: key.clone(),
-            needs: self.all_needs_of(declared),
-            may_fail: may_fail(&text_at(declared, "continue-on-error"), &job.name),
-            time_limit: minutes.map(|it| Duration::from_secs(u64::from(it) * 60)),
+        let mut rules = JobRules::default();
+        let mut file = self.own.as_ref();
+        let mut name = job.name.as_str();
+        for _ in 0..MOST_LEVELS {
+            let Some((key, declared)) = file.job_named(name) else {
+                break;
+            };
+            for needed in file.all_needs_of(declared) {
+                rules.needs.push(path_below(&rules.path, &needed));
+            }
+            rules.path = path_below(&rules.path, key);
+            rules.may_fail = may_fail(&text_at(declared, "continue-on-error"), &job.name);
+            let minutes = text_at(declared, "timeout-minutes").parse::<u32>().ok();
+            rules.time_limit = minutes.map(|count| Duration::from_secs(u64::from(count) * 60));
+
+            // Gitea 1.25 lists a whole called workflow as its caller.
+            let parts = title_of(key, declared).split(BETWEEN_NAMES).count();
+            let inner_name = name.splitn(parts + 1, BETWEEN_NAMES).nth(parts);
+            let (Some(called), Some(inner_name)) = (self.called_by(declared), inner_name) else {
+                break;
+            };
+            file = called;
+            name = inner_name;
         }
+        rules
+    }
+}
+
+impl JobFile {
+    pub(super) fn all(&self) -> impl Iterator<Item = (&String, &Value)> {
+        self.jobs.as_object().into_iter().flatten()
+    }
+
+    /// Returns the job that has this name in a run, or that calls a job with this name.
+    fn job_named(&self, name: &str) -> Option<(&String, &Value)> {
+        let fitting = self.all().filter(|(key, job)| {
+            let title = title_of(key, job);
+            matches(&format!("{title}|{title} (*|{title}{BETWEEN_NAMES}*"), name)
+        });
+        // The longest title says most about the name.
+        fitting.max_by_key(|(key, job)| title_of(key, job).len())
     }
 
     fn all_needs_of(&self, job: &Value) -> Vec<String> {
         let mut found = BTreeSet::new();
         let mut pending = needs_of(job);
         while let Some(key) = pending.pop() {
-            if let Some(needed) = self.0.get(&key)
+            if let Some(needed) = self.jobs.get(&key)
                 && found.insert(key)
             {
                 pending.extend(needs_of(needed));
@@ -117,11 +101,19 @@ impl Jobs {
     }
 }
 
-fn text_at(map: &Value, key: &str) -> String {
+/// Returns the path of a job. `caller` is the path of the job that calls it, and may be empty.
+pub(super) fn path_below(caller: &str, key: &str) -> String {
+    if caller.is_empty() {
+        return key.to_owned();
+    }
+    format!("{caller}/{key}")
+}
+
+pub(super) fn text_at(map: &Value, key: &str) -> String {
     map.get(key).map(texts).unwrap_or_default().concat()
 }
 
-fn needs_of(job: &Value) -> Vec<String> {
+pub(super) fn needs_of(job: &Value) -> Vec<String> {
     job.get("needs").map(texts).unwrap_or_default()
 }
 
@@ -149,51 +141,47 @@ fn may_fail(condition: &str, name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use git_quorum_team::detection::ci::yaml;
-
+    use super::super::tests::jobs_of_first;
     use super::*;
 
-    fn jobs(text: &str) -> Jobs {
-        Jobs(yaml::parse(text).unwrap().remove(0))
-    }
-
-    #[test]
-    fn a_job_is_lost_with_the_one_that_it_needs_and_a_deployment_of_main_is_not() {
-        let jobs = jobs(
-            "build: {if: github.event_name == 'pull_request'}\n\
-             test: {needs: build}\n\
-             summary: {needs: [test], if: always(), steps: [{if: github.head_ref}]}\n\
-             deploy: {if: github.ref == 'refs/heads/main', environment: production}\n\
-             preview: {environment: {name: staging}}",
-        );
-        assert_eq!(jobs.lost(), ["build", "test"]);
-        assert_eq!(jobs.started(), ["preview", "summary"]);
-        assert_eq!(jobs.deploying(), ["preview"]);
-        assert_eq!(jobs.with_lost_steps(), ["summary"]);
+    fn rules_of(jobs: &Jobs, name: &str) -> JobRules {
+        jobs.rules_of(&Job {
+            name: name.to_owned(),
+            ..Job::default()
+        })
     }
 
     #[test]
     fn the_name_of_a_job_leads_to_its_rules() {
-        let jobs = jobs(
-            "build: {name: 'Build on ${{ matrix.os }}'}\n\
-             test: {needs: build, timeout-minutes: 3, continue-on-error: \"${{ matrix.rust == 'nightly' }}\"}\n\
-             summary: {needs: test}",
-        );
-        let [build, stable, nightly, summary] = [
-            "Build on linux",
-            "test (stable)",
-            "test (nightly)",
-            "summary",
-        ]
-        .map(|name| {
-            jobs.rules_of(&Job {
-                name: name.to_owned(),
-                ..Job::default()
-            })
-        });
-        assert_eq!(build.key, "build");
+        let jobs = jobs_of_first(&["jobs:
+            build: {name: 'Build on ${{ matrix.os }}'}
+            test:
+              needs: build
+              timeout-minutes: 3
+              continue-on-error: ${{ matrix.rust == 'nightly' }}
+            summary: {needs: test}"]);
+        assert_eq!(rules_of(&jobs, "Build on linux").path, "build");
+        let stable = rules_of(&jobs, "test (stable)");
         assert_eq!(stable.time_limit, Some(Duration::from_secs(180)));
-        assert!(nightly.may_fail && !stable.may_fail);
-        assert_eq!(summary.needs, ["build", "test"]);
+        assert!(rules_of(&jobs, "test (nightly)").may_fail && !stable.may_fail);
+        assert_eq!(rules_of(&jobs, "summary").needs, ["build", "test"]);
+    }
+
+    #[test]
+    fn a_called_job_has_its_own_rules_and_waits_for_what_its_caller_needs() {
+        let caller = "jobs:
+            plan: {}
+            tests: {name: check / all, needs: plan, uses: ./.github/workflows/1.yml}";
+        let called = "jobs: {build: {}, unit: {needs: build, timeout-minutes: 2}}";
+        let jobs = jobs_of_first(&[caller, called]);
+        let unit = rules_of(&jobs, "check / all (linux) / unit (3.14)");
+        assert_eq!(unit.path, "tests/unit");
+        assert_eq!(unit.needs, ["plan", "tests/build"]);
+        assert_eq!(unit.time_limit, Some(Duration::from_secs(120)));
+        assert_eq!(rules_of(&jobs, "check / all").path, "tests");
+
+        let edited = format!("{called}\nenv: {{}}");
+        assert_ne!(jobs, jobs_of_first(&[caller, &edited]));
+        assert_eq!(jobs, jobs_of_first(&[caller, called, &edited]));
     }
 }

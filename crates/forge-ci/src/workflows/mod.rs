@@ -6,14 +6,17 @@ mod condition;
 mod expectation;
 mod files;
 mod filter;
+mod inputs;
 mod jobs;
+mod push_jobs;
 mod test_branches;
 mod tree;
 mod trigger;
 
 pub use expectation::{Basis, Choice, Demand, Expectation, Versions};
 pub use files::{Applies, Workflows};
-pub use test_branches::Obstacle;
+pub use jobs::Jobs;
+pub use test_branches::{Caveat, Obstacle};
 pub use tree::{find_directory, read_workflows, workflow_directory};
 pub use trigger::Occasion;
 

@@ -1,10 +1,10 @@
 //! Whether a workflow runs, with all its jobs, on the branches to which a team's tester pushes.
 
 use git_quorum_core::charter::{CI_BRANCHES, CiNames};
-use git_quorum_core::id::Digest;
+use git_quorum_forge::ci::is_within;
 
 use super::files::Workflows;
-use super::jobs::Jobs;
+use super::push_jobs::PushJobs;
 use super::trigger::{Event, Firing, Occasion};
 
 /// Why a workflow would not run as it should on every push of a tester.
@@ -22,39 +22,44 @@ pub enum Obstacle {
         deploying: Vec<String>,
     },
     FiltersPaths,
-    /// Only a pull request would start these jobs.
+    /// A pull request may start these jobs, and the push may skip them.
     LosesJobs(Vec<String>),
     /// These jobs have an `environment`.
     Deploys(Vec<String>),
 }
 
-/// The one workflow that a check's name stands for.
-pub struct NamedWorkflow<'a> {
-    /// Its path below the forge's directory.
-    pub path: &'a str,
-    pub jobs: &'a Jobs,
-    pub digest: Digest,
+/// What a job may do on such a push, although that is no [`Obstacle`].
+#[derive(Debug, PartialEq, Eq)]
+pub enum Caveat {
+    /// It may skip a step that a pull request would run.
+    LosesStep { job: String },
+    /// It calls a workflow that was not read, such as one of another repository.
+    CallsUnread { job: String, workflow: String },
 }
 
 impl Workflows {
-    /// Finds the workflow with this name. One in a subdirectory counts only if it has no namesake.
-    pub fn named(&self, file: &str) -> Option<NamedWorkflow<'_>> {
-        let namesakes = Vec::from_iter(self.0.iter().filter(|(_, it)| it.file == file));
-        let (path, workflow) = match namesakes.as_slice() {
+    /// Returns the path of the one workflow that a check's name stands for. One in a subdirectory
+    /// counts only if it has no namesake.
+    pub fn path_of(&self, file: &str) -> Option<&str> {
+        let namesakes = Vec::from_iter(self.files.iter().filter(|(_, other)| other.file == file));
+        let (path, _) = match namesakes.as_slice() {
             [only] => *only,
-            _ => self.0.get_key_value(file)?,
+            _ => self.files.get_key_value(file)?,
         };
-        Some(NamedWorkflow {
-            path,
-            jobs: &workflow.jobs,
-            digest: workflow.digest,
-        })
+        Some(path)
     }
 
-    /// Returns the jobs of a workflow that skip a step there, which a pull request would run.
-    pub fn on_test_branches(&self, file: &str, names: &CiNames) -> Result<Vec<String>, Obstacle> {
-        let Some(workflow) = self.named(file).and_then(|it| self.0.get(it.path)) else {
-            let others = self.0.values().map(|it| it.file.clone()).collect();
+    /// Examines the workflow with this name, and those that it calls.
+    pub fn on_test_branches(&self, file: &str, names: &CiNames) -> Result<Vec<Caveat>, Obstacle> {
+        let Some((path, workflow)) = self
+            .path_of(file)
+            .and_then(|path| self.files.get_key_value(path))
+        else {
+            let others = self
+                .files
+                .values()
+                .map(|other| other.file.clone())
+                .collect();
             return Err(Obstacle::Absent { others });
         };
         let triggers = match &workflow.triggers {
@@ -67,26 +72,39 @@ impl Workflows {
             branch: Some(&branch),
             paths: None,
         };
-        let jobs = &workflow.jobs;
-        let deploying = without(jobs.deploying(), &names.deploying_jobs);
-        let lost = without(jobs.lost(), &names.optional_jobs);
+        let jobs = PushJobs::of(&self.jobs_of(path));
+        let deploying = without(&jobs.deploying, &names.deploying_jobs);
+        let lost = without(&jobs.lost, &names.optional_jobs);
         let mut on_push = triggers.iter().filter(|it| it.event == Event::Push);
         match on_push.find(|it| it.firing(&push) == Firing::Fires) {
             None => Err(Obstacle::NotStarted {
-                started: jobs.started(),
+                started: jobs.started,
                 deploying,
             }),
             Some(trigger) if trigger.filters_paths() => Err(Obstacle::FiltersPaths),
             Some(_) if !deploying.is_empty() => Err(Obstacle::Deploys(deploying)),
             Some(_) if !lost.is_empty() => Err(Obstacle::LosesJobs(lost)),
-            Some(_) => Ok(without(jobs.with_lost_steps(), &names.optional_jobs)),
+            Some(_) => Ok(caveats(jobs, names)),
         }
     }
 }
 
-fn without(mut jobs: Vec<String>, named: &[String]) -> Vec<String> {
-    jobs.retain(|it| !named.contains(it));
-    jobs
+fn caveats(jobs: PushJobs, names: &CiNames) -> Vec<Caveat> {
+    let mut caveats = Vec::new();
+    for job in without(&jobs.with_lost_steps, &names.optional_jobs) {
+        caveats.push(Caveat::LosesStep { job });
+    }
+    for (job, workflow) in jobs.unread {
+        caveats.push(Caveat::CallsUnread { job, workflow });
+    }
+    caveats
+}
+
+/// Leaves out the named jobs, and the jobs that they call.
+fn without(jobs: &[String], named: &[String]) -> Vec<String> {
+    let mut others = jobs.to_vec();
+    others.retain(|job| !named.iter().any(|name| is_within(job, name)));
+    others
 }
 
 #[cfg(test)]
@@ -95,7 +113,7 @@ mod tests {
 
     use super::*;
 
-    fn examine(text: &str) -> Result<Vec<String>, Obstacle> {
+    fn examine(text: &str) -> Result<Vec<Caveat>, Obstacle> {
         let mut workflows = Workflows::default();
         workflows.add(Kind::GitHub, "ci.yml", text);
         let names = "exit 125 # ci: ci.yml, optional:docs, deploys:preview";

@@ -25,6 +25,18 @@ fn with(text: &str) -> Workflows {
     workflows
 }
 
+/// Returns the jobs of `0.yml` in a commit whose workflows are `0.yml`, `1.yml` and so on.
+pub(super) fn jobs_of_first(texts: &[&str]) -> Jobs {
+    let mut workflows = Workflows {
+        directory: ".github/workflows",
+        ..Workflows::default()
+    };
+    for (number, text) in texts.iter().enumerate() {
+        workflows.add(Kind::GitHub, &format!("{number}.yml"), text);
+    }
+    workflows.jobs_of("0.yml")
+}
+
 /// The request changes `src/a.rs`.
 fn expect([target, base, head]: [&str; 3], choice: &Choice<'_>, is_fork: bool) -> Expectation {
     let request = Request {

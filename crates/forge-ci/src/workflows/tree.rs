@@ -10,11 +10,14 @@ use git_quorum_team::detection::ci::yaml;
 use super::files::Workflows;
 
 pub fn read_workflows(objects: &Objects, forge: Kind, commit: Oid) -> Result<Workflows> {
-    let Some(directory) = workflow_directory(objects, forge, commit)? else {
+    let Some((directory, tree)) = find_directory(objects, forge, commit)? else {
         return Ok(Workflows::default());
     };
-    let mut workflows = Workflows::default();
-    for entry in objects.changed_files_of_trees(None, Some(directory))? {
+    let mut workflows = Workflows {
+        directory,
+        ..Workflows::default()
+    };
+    for entry in objects.changed_files_of_trees(None, Some(tree))? {
         let path = String::from_utf8_lossy(&entry.path);
         let Some(file) = entry.new else { continue };
         if !is_workflow(forge, &path) {

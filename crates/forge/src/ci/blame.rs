@@ -11,14 +11,27 @@ const USUAL_LIMIT: Duration = Duration::from_secs(360 * 60);
 /// What a workflow file says about one job of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct JobRules {
-    /// The job's key in the file. Empty if the file does not explain the job's name.
-    pub key: String,
-    /// The keys of all jobs that it waits for, also through others.
+    /// The job's key, after those of the jobs that call it, as in `tests/unit`. Empty if the file does
+    /// not explain the job's name.
+    pub path: String,
+    /// The paths of all jobs that it waits for, also through others.
     pub needs: Vec<String>,
     /// Whether it has `continue-on-error`.
     pub may_fail: bool,
     /// Its `timeout-minutes`.
     pub time_limit: Option<Duration>,
+}
+
+impl JobRules {
+    fn waits_for(&self, path: &str) -> bool {
+        self.needs.iter().any(|needed| is_within(path, needed))
+    }
+}
+
+/// Returns whether the path of a job is `outer`, or that of a job which `outer` calls.
+pub fn is_within(path: &str, outer: &str) -> bool {
+    path.strip_prefix(outer)
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
 /// Why a run has not succeeded.
@@ -38,21 +51,21 @@ pub enum Blame<'a> {
 
 impl<'a> Blame<'a> {
     /// Judges a run that has failed or was cancelled. `edits_workflow` says whether the change has
-    /// edited the run's file.
+    /// edited the run's file, or one that it calls.
     pub fn of(jobs: &'a [Job], rules_of: impl Fn(&Job) -> JobRules, edits_workflow: bool) -> Self {
         if jobs.is_empty() && edits_workflow {
             return Self::BrokenWorkflow;
         }
         let mut bad = Vec::from_iter(suspects(jobs).into_iter().map(|it| (it, rules_of(it))));
-        bad.retain(|(_, rules)| !rules.may_fail);
+        prefer(&mut bad, |rules| !rules.may_fail);
+        // A job that sums others up fails whatever has befallen them.
+        let paths = Vec::from_iter(bad.iter().map(|(_, rules)| rules.path.clone()));
+        prefer(&mut bad, |rules| {
+            !paths.iter().any(|path| rules.waits_for(path))
+        });
         let mut blame = Self::NeverStarted;
         for (job, rules) in &bad {
-            // A job that sums others up fails whatever has befallen them.
-            if bad
-                .iter()
-                .any(|(_, other)| rules.needs.contains(&other.key))
-                || !job.has_started
-            {
+            if !job.has_started {
                 continue;
             }
             if job.state == CheckState::Failure && job.has_failed_step {
@@ -100,6 +113,14 @@ pub fn suspects(jobs: &[Job]) -> Vec<&Job> {
     bad
 }
 
+/// Keeps only the preferred jobs, if there are any. Some job has failed the run, even if the forge
+/// reads the file otherwise than we do: Gitea 1.25 ignores `continue-on-error` of a job.
+fn prefer(jobs: &mut Vec<(&Job, JobRules)>, is_preferred: impl Fn(&JobRules) -> bool) {
+    if jobs.iter().any(|(_, rules)| is_preferred(rules)) {
+        jobs.retain(|(_, rules)| is_preferred(rules));
+    }
+}
+
 fn has_reached(job: &Job, limit: Duration) -> bool {
     match (job.started_at, job.completed_at) {
         (Some(start), Some(end)) => end.saturating_sub(start) >= limit.as_secs(),
@@ -141,7 +162,7 @@ mod tests {
     fn rules_of(job: &Job) -> JobRules {
         let is_summary = job.name == "summary";
         JobRules {
-            key: job.name.clone(),
+            path: job.name.clone(),
             needs: Vec::from_iter(is_summary.then(|| "test".to_owned())),
             may_fail: job.name == "nightly",
             time_limit: Some(Duration::from_secs(600)),
@@ -167,7 +188,12 @@ mod tests {
         let failed = (true, "failed in the job test");
         let no_runner = (false, "got no runner");
         let interrupted = (false, "was interrupted");
-        let table: [(&[&str], _); 11] = [
+        let table: [(&[&str], _); 13] = [
+            (
+                &["test passes", "nightly fails"],
+                (true, "failed in the job nightly"),
+            ),
+            (&["test/unit is unpaid", "summary fails"], no_runner),
             (&["lint passes", "test fails"], failed),
             (&["old is cancelled", "test fails"], failed),
             (&["nightly fails", "test fails later"], failed),

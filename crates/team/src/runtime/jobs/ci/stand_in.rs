@@ -2,6 +2,8 @@
 //!
 //! Workflows find what has changed from `HEAD^`, or from the branch's value before the push. On the
 //! commit that lands, these would show only its last part.
+//!
+//! Both commits have a message like that of GitHub's trial merge, which linters of messages let pass.
 
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::{Ident, Repo};
@@ -28,14 +30,16 @@ impl StandIn {
             email: "ci@git-quorum.invalid".to_owned(),
             seconds: objects.commit_time(change.to)?,
         };
-        let name = branch.name();
         let mut base = None;
+        let mut into = branch.name();
         if let Some(from) = change.from {
-            let message = format!("Begin {name} [skip ci]\n");
-            base = Some(repo.commit_tree(objects.tree_of(from)?, &[from], &message, &by)?);
+            let message = format!("Merge {from} into {into} [skip ci]\n");
+            let commit = repo.commit_tree(objects.tree_of(from)?, &[from], &message, &by)?;
+            base = Some(commit);
+            into = commit.to_string();
         }
         let parents = Vec::from_iter(base.into_iter().chain([change.to]));
-        let message = format!("Test {} on {name}\n", change.to.short());
+        let message = format!("Merge {} into {into}\n", change.to);
         let tested = repo.commit_tree(objects.tree_of(change.to)?, &parents, &message, &by)?;
         Ok(Self { base, tested })
     }
