@@ -64,7 +64,7 @@ const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 /// commit that has landed.
 ///
 /// The command uploads no commit that adds a token, a private key or another credential of a known
-/// format, in a file or in its message.
+/// format, in a file or in its message. The same holds for a new file such as `.env`.
 ///
 /// A commit that is built on an open proposal is stacked, and lands after that one. From format 5 on,
 /// it is public at once, so members review all changes of a stack together. In earlier formats,
@@ -144,7 +144,7 @@ pub(crate) struct ProposeArgs {
     #[arg(long, conflicts_with_all = ["keep_commits", "rewrite", "delete"])]
     squash: bool,
     /// Upload the commits although they add something that looks like a credential, such as a key
-    /// for tests.
+    /// for tests. Reviewers get a warning.
     #[arg(long, conflicts_with = "delete")]
     allow_credentials: bool,
     /// Also propose the commits of a change that was closed, withdrawn, replaced or dropped by a

@@ -2,6 +2,7 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use testutils::fixtures::team::{NEW, app, seats};
 use testutils::world::{Seat, Team, World, id};
 
 /// The charter does not have the word that this prints.
@@ -152,6 +153,21 @@ fn a_team_without_a_remote_keeps_its_logs_in_its_clone_for_thirty_days() {
     alice.ok(&["withdraw", &change]);
     days_later(alice, 31).sync();
     assert!(!alice.run(&["show", &change]).out.contains(SECRET));
+}
+
+#[test]
+fn a_log_is_uploaded_only_if_a_member_works_in_another_clone() {
+    for (layout, is_uploaded) in [(None, false), (Some("--clones"), true)] {
+        let app = app();
+        let new = [&NEW[..], &["--check", COMMAND], layout.as_slice()].concat();
+        let [alice, bob] = seats(&app, &app.ok(&new));
+        let change = alice.propose("bad");
+        bob.no(6, "CHECK_FAILED", &["check", &change, "tests"]);
+        alice.sync();
+        assert!(alice.run(&["show", &change]).out.contains(SECRET));
+        let uploaded = app.git(&["ls-remote", "origin", "refs/quorum-logs/*"]);
+        assert_eq!(uploaded.contains(&change), is_uploaded, "{layout:?}");
+    }
 }
 
 #[test]

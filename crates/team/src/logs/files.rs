@@ -91,9 +91,11 @@ pub(super) fn mark_unsent(repo: &Repo, name: LogName) {
     repo.write_cache(&outbox(repo).join(name.to_string()), b"");
 }
 
-pub(super) fn unmark_unsent(repo: &Repo, name: LogName) {
-    // If the mark stays, the same ref is pushed once more.
-    let _ = fs::remove_file(outbox(repo).join(name.to_string()));
+pub(super) fn unmark_unsent(repo: &Repo, names: &[LogName]) {
+    for name in names {
+        // If the mark stays, the same ref is pushed once more.
+        let _ = fs::remove_file(outbox(repo).join(name.to_string()));
+    }
 }
 
 /// Returns the logs that signed statements name, and that have not reached the home.

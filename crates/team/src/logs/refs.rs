@@ -29,10 +29,19 @@ pub(crate) fn queue(repo: &Repo, statements: &[Statement]) {
     }
 }
 
-/// Sends the logs that are queued. Returns what to tell the member if that has failed.
-pub(crate) fn send_queued(repo: &Repo, remote: Option<&str>) -> Option<Note> {
+/// Sends the logs that are queued. A remote gets them only if they are read in another clone. Returns
+/// what to tell the member if sending has failed.
+pub(crate) fn send_queued(
+    repo: &Repo,
+    remote: Option<&str>,
+    is_read_elsewhere: impl FnOnce() -> bool,
+) -> Option<Note> {
     let names = files::unsent(repo);
     if names.is_empty() {
+        return None;
+    }
+    if remote.is_some() && !is_read_elsewhere() {
+        files::unmark_unsent(repo, &names);
         return None;
     }
     let deadline = Instant::now() + TIME_LIMIT;
@@ -43,9 +52,7 @@ pub(crate) fn send_queued(repo: &Repo, remote: Option<&str>) -> Option<Note> {
     if is_outage && Instant::now() < deadline {
         return None;
     }
-    for name in names {
-        files::unmark_unsent(repo, name);
-    }
+    files::unmark_unsent(repo, &names);
     let error = result.err()?;
     Some(Note::ToDo(format!(
         "The log of a failure was not sent, so its author will ask you for it. The cause: {}",

@@ -48,9 +48,13 @@ pub(super) fn logins_in(text: &str) -> Vec<Range<usize>> {
     found
 }
 
+/// The scheme may follow an escape sequence, so what comes before it does not matter.
 fn is_http(before: &str) -> bool {
-    let scheme = before.rsplit(|it: char| !it.is_ascii_alphabetic()).next();
-    scheme.is_some_and(|it| it.eq_ignore_ascii_case("http") || it.eq_ignore_ascii_case("https"))
+    let letters = before
+        .rsplit(|letter: char| !letter.is_ascii_alphabetic())
+        .next();
+    let scheme = letters.unwrap_or_default().to_ascii_lowercase();
+    scheme.ends_with("http") || scheme.ends_with("https")
 }
 
 /// Returns what stands before the `@` of a host. `text` follows the `://` of an address.

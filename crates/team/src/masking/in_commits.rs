@@ -11,7 +11,7 @@ use super::known::private_keys_in;
 use super::tokens::tokens_in;
 
 /// Parts of the tokens that vendors print in their manuals or ship with their emulators.
-const EXAMPLES: [&str; 8] = [
+const EXAMPLES: [&str; 9] = [
     "16C7e42F292c6912",         // GitHub
     "1B4a2e77838347a7",         // GitHub's refresh token
     "4eC39HqLyjWDarjt",         // Stripe
@@ -20,6 +20,7 @@ const EXAMPLES: [&str; 8] = [
     "C2y6yDjf5/R+ob0N",         // Azure Cosmos DB
     "eyJzdWIiOiIxMjM0NTY3ODkw", // jwt.io
     "eyJpc3MiOiJzdXBhYmFzZS1k", // Supabase
+    "N7UND0UgjKTVK-Uo",         // Supabase's local stack
 ];
 
 /// What writers put into a token that is not real, in lower case.
@@ -182,6 +183,7 @@ mod tests {
             ["AKIA", "IOSFODNN7EXAMPLE"].concat(),
             ["ghp_", "16C7e42F292c6912E7710c838347Ae178B4a"].concat(),
             ["sk_test_", "4eC39HqLyjWDarjtT1zdp7dc"].concat(),
+            ["sb_secret_", "N7UND0UgjKTVK-Uodkm0Hg_xSvEMPvz"].concat(),
             format!("ghp_{}", "X".repeat(36)),
             "postgres://postgres:postgres@db/app amqp://guest:guest@queue".to_owned(),
             "postgres://app:q7Zp2Lx9@localhost/app https://Annabel1984@bitbucket.org/a".to_owned(),

@@ -93,6 +93,7 @@ mod tests {
             ("smtp://a@b.org:se@same@h", "smtp://a@b.org:***@h"),
             ("(https://ann:sesame@h/x)", "(https://***@h/x)"),
             ("https://sesame:x-oauth-basic@h", "https://***@h"),
+            (r"url:\nhttps://sesame@h", r"url:\nhttps://***@h"),
             ("https://sesame:@h", "https://***@h"),
             ("mysql://a:$esame1@h", "mysql://a:***@h"),
             (

@@ -8,6 +8,7 @@ use std::ffi::OsString;
 use std::path::Path;
 
 use super::MASK;
+use super::escapes::ends_with_escape;
 use super::known::mask_known;
 use super::tokens::prefixes;
 
@@ -128,7 +129,8 @@ fn mask_whole_word(text: &str, word: &str) -> String {
     let mut rest = text;
     while let Some((before, after)) = rest.split_once(word) {
         masked += before;
-        let is_whole = !masked.ends_with(is_in_name) && !after.starts_with(is_in_name);
+        let is_at_start = !masked.ends_with(is_in_name) || ends_with_escape(&masked);
+        let is_whole = is_at_start && !after.starts_with(is_in_name);
         masked += if is_whole { MASK } else { word };
         rest = after;
     }
@@ -236,6 +238,8 @@ mod tests {
             let (old, new) = changed.unwrap_or_default();
             assert_eq!(secrets.mask(output), output.replace(old, new), "{name}");
         }
+        let secrets = SecretValues::of(&[("PIN".into(), "5432".into())]);
+        assert_eq!(secrets.mask(r"a\n5432 an5432"), r"a\n*** an5432");
     }
 
     #[test]

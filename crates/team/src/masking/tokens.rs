@@ -3,6 +3,7 @@
 use std::ops::{Range, RangeInclusive};
 use std::sync::LazyLock;
 
+use super::escapes::escape_length;
 use Alphabet::{Base62, Base64, Capitals, Dotted, Hex, Padded, UrlSafe};
 
 /// The end of a length that the vendor leaves open.
@@ -23,14 +24,17 @@ const FORMATS: &[Format] = &[
     // Clouds
     Format(&["AKIA", "ASIA"], Capitals, 16..=16), // AWS
     Format(&["ABSK"], Padded, 109..=ANY), // Bedrock
+    Format(&["bedrock-api-key-"], Padded, 100..=ANY),
     Format(&["AIza"], UrlSafe, 35..=35), // Google
     Format(&["AQ."], UrlSafe, 50..=ANY),
     Format(&["GOCSPX-"], UrlSafe, 28..=28),
     Format(&["ya29."], Dotted, 50..=ANY),
+    Format(&["1//0"], UrlSafe, 80..=ANY),
     Format(&["AccountKey="], Base64, 86..=86), // Azure
     Format(&["dop_v1_", "doo_v1_", "dor_v1_"], Hex, 64..=64), // DigitalOcean
     Format(&["hvs.", "hvb."], UrlSafe, 24..=ANY), // Vault
     Format(&["dapi"], Hex, 32..=32), // Databricks
+    Format(&["sb_secret_"], UrlSafe, 31..=ANY), // Supabase
     Format(&["glsa_"], UrlSafe, 41..=41), // Grafana
     Format(&["glc_"], Padded, 32..=ANY),
     Format(&["sntryu_"], Hex, 64..=64), // Sentry
@@ -58,7 +62,7 @@ const FORMATS: &[Format] = &[
     Format(&["whsec_"], Base64, 32..=ANY),
     Format(&["shpat_", "shpca_", "shppa_", "shpss_"], Hex, 32..=32), // Shopify
     // Open formats
-    Format(&["AGE-SECRET-KEY-1"], Capitals, 58..=58),
+    Format(&["AGE-SECRET-KEY-1", "AGE-SECRET-KEY-PQ-1"], Capitals, 58..=58),
     Format(&["eyJhbGci", "eyJ0eXAi"], Dotted, 60..=ANY), // JSON Web Tokens, also cut off
 ];
 
@@ -128,16 +132,20 @@ impl Format {
 pub(super) fn tokens_in(text: &str) -> Vec<Range<usize>> {
     let mut found: Vec<Range<usize>> = Vec::new();
     let mut was_in_word = false;
+    let mut end_of_escape = 0;
     for (start, byte) in text.bytes().enumerate() {
         let is_in_word = byte.is_ascii_alphanumeric();
         if is_in_word
-            && !was_in_word
+            && (!was_in_word || start == end_of_escape)
             && let Some(rest) = text.get(start..)
             && start_of(rest).is_some_and(|it| STARTS.binary_search(&it).is_ok())
             && found.last().is_none_or(|last| last.end <= start)
             && let Some(length) = length_of_token(rest)
         {
             found.push(start..start + length);
+        }
+        if !is_in_word && let Some(length) = text.as_bytes().get(start..).and_then(escape_length) {
+            end_of_escape = start + length;
         }
         was_in_word = is_in_word;
     }
@@ -191,6 +199,10 @@ mod tests {
     fn a_token_is_found_whole_as_its_vendor_writes_it() {
         for whole in [
             token("AQ.Ab8RN6", 44),
+            token("1//0g", 28) + &token("-L9Ir_", 64),
+            token("bedrock-api-key-YmVkcm9jay5hbWF6b25hd3MuY29t", 400) + "==",
+            token("sb_secret_", 22) + &token("_", 8),
+            token("AGE-SECRET-KEY-PQ-1", 58),
             token("gsk_", 52),
             token("xai-", 80),
             token("ABSK", 127) + "=",
@@ -208,6 +220,20 @@ mod tests {
             let text = format!("KEY={whole}.");
             let found = Vec::from_iter(tokens_in(&text).into_iter().map(|it| &text[it]));
             assert_eq!(found, [whole]);
+        }
+    }
+
+    #[test]
+    fn an_escape_sequence_ends_a_word() {
+        let whole = token("npm_", 36);
+        let escapes = r"\n \r\n \\n \t \0 \012 \x0a \u003d %3D %0A \u001b[1;32m \e[m \033[2K C:\";
+        for before in escapes.split(' ').chain(["\x1b[32m"]) {
+            let text = format!("key{before}{whole}\\n");
+            let found = Vec::from_iter(tokens_in(&text).into_iter().map(|part| &text[part]));
+            assert_eq!(found, [&whole], "{before}");
+        }
+        for before in [r"\nx", r"\q", "%3", "%3Dx", "[1x"] {
+            assert_eq!(tokens_in(&format!("{before}{whole}")), [], "{before}");
         }
     }
 

@@ -11,6 +11,18 @@ use crate::session::Session;
 
 const BRANCHES: &str = "refs/heads/";
 
+/// Returns the commits of the protected branches and tags, as far as this clone has them.
+pub(crate) fn landed_commits(session: &Session) -> Result<Vec<Oid>> {
+    let objects = session.loaded.objects();
+    let mut commits = Vec::new();
+    for value in session.protected_values()?.into_values() {
+        if objects.contains(value)? && !objects.names_blob_or_tree(value) {
+            commits.push(objects.peel(value)?);
+        }
+    }
+    Ok(commits)
+}
+
 impl Session {
     /// Whether the charter protects more than one branch, or a pattern of branches.
     pub fn protects_several_branches(&self) -> Result<bool> {

@@ -71,6 +71,24 @@ pub(crate) fn has_key_here(session: &Session, name: &MemberName) -> bool {
         || matches!(team_key(&session.repo, name), Ok(Some(_)))
 }
 
+/// Returns whether every member works in this clone, in any of its working trees.
+pub(super) fn all_work_here(session: &Session) -> Result<bool> {
+    let repo = &session.repo;
+    for member in session.charter()?.1.members() {
+        // `team new --clones` makes all keys here too.
+        let is_here = match repo.config(&directory_setting(&member.name))? {
+            Some(directory) => repo
+                .working_tree_at(directory.as_ref())?
+                .is_some_and(|tree| tree.quorum_dir() == repo.quorum_dir()),
+            None => has_key_here(session, &member.name),
+        };
+        if !is_here {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
 /// Returns the approvers and the owner who work in this clone, beside its agents and its watchers.
 pub(crate) fn people_here(session: &Session) -> Result<Vec<MemberName>> {
     let mut people = Vec::from_iter(configured_owner(&session.repo)?);

@@ -25,6 +25,7 @@ use crate::error::{Error, Result};
 use crate::logs;
 use crate::note::Note;
 use crate::session::settings::MEMBER_KEY;
+use crate::session::speaker::all_work_here;
 use crate::session::{Session, check_whole};
 
 /// How long to wait for another process that signs with the same key.
@@ -409,7 +410,12 @@ impl Workspace for MemberClone {
     }
 
     fn send_logs(&mut self, remote: Option<&str>) {
-        if let Some(note) = logs::refs::send_queued(&self.session.repo, remote) {
+        let session = &self.session;
+        // A log is masked, and an author without it cannot fix her change. So it goes if in doubt.
+        let note = logs::refs::send_queued(&session.repo, remote, || {
+            !all_work_here(session).unwrap_or(false)
+        });
+        if let Some(note) = note {
             self.note(note);
         }
     }

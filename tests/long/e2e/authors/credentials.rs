@@ -96,3 +96,54 @@ fn a_private_level_of_a_stack_is_refused_at_once_and_keeps_her_answer() {
     alice.ok(&["land"]);
     assert_eq!(alice.git(&["show", "origin/main:fixture"]), token());
 }
+
+#[test]
+fn a_new_env_file_is_refused_but_not_its_example_or_one_that_has_landed() {
+    let team = alone(&[]);
+    let alice = &team.seats[0];
+    alice.commit(".env.example", "PASSWORD=fill-in\n");
+    alice.commit(".env", "PASSWORD=\n");
+    alice.ok(&["propose", "--wait"]);
+
+    // The first commit has only the content of the example, which is known.
+    alice.commit(".env", "PASSWORD=fill-in\n");
+    let filled = alice.commit(".env", "PASSWORD=sesame\n");
+    let said = refusal(alice, &[]);
+    let place = format!("like secrets in .env of commit {}.", &filled[..12]);
+    assert!(said.contains(&place), "{said}");
+    alice.ok(&["propose", "--wait", ALLOW]);
+
+    alice.commit(".env.local", "PASSWORD=sesame\n");
+    alice.commit(".env", "PASSWORD=sesame\nPORT=80\n");
+    alice.ok(&["propose", "--wait"]);
+}
+
+#[test]
+fn reviewers_are_warned_of_what_she_insists_on_and_a_revision_is_refused_only_for_more() {
+    for history in ["linear", "merges"] {
+        let team = Team::with_options(&["alice", "bob"], &["--history", history]);
+        let alice = &team.seats[0];
+        let bob = &team.seats[1];
+        alice.git(&["switch", "-q", "-c", "topic"]);
+        alice.commit("recorded.json", &format!("\"Your token:\\n{}\"", token()));
+        alice.commit(".env", "PORT=80\n");
+        assert!(refusal(alice, &[]).contains("a token in recorded.json:1"));
+        let mut change = id(&alice.ok(&["propose", ALLOW]));
+        for port in [81, 82] {
+            alice.commit(".env", &format!("PORT={port}\n"));
+            change = id(&alice.ok(&["propose", "--replaces", &change]));
+        }
+        bob.sync();
+        let shown = bob.works(&format!("git quorum show {change}"));
+        for place in ["a token in recorded.json:1", "secrets in .env"] {
+            assert!(shown.contains(place), "{place}: {shown}");
+        }
+
+        alice.commit("other", &format!("{}9", token()));
+        let said = refusal(alice, &["--replaces", &change]);
+        assert!(
+            said.contains("other:1") && !said.contains("recorded"),
+            "{said}"
+        );
+    }
+}

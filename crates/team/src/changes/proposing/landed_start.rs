@@ -3,10 +3,10 @@
 //! Why: any other commit would publish the history that a squash has left out.
 
 use git_quorum_core::charter::History;
-use git_quorum_core::id::Oid;
 use git_quorum_repository::quote;
 
 use crate::changes::signing::draft::Wanted;
+use crate::session::own_branch::landed_commits;
 use crate::{Code, Error, Result, Session};
 
 /// Fails if a new proposal puts a tag or a new branch at a commit that no protected ref has.
@@ -40,16 +40,4 @@ pub(super) fn check_starts_at_landed(session: &Session, wanted: &Wanted) -> Resu
                 commit than yours\n\
                 to bring in these commits as they are, run the same command with --keep-commits";
     Err(Error::new(Code::BadInput, message).hint(hint))
-}
-
-/// Returns the commits of the protected branches and tags, as far as this clone has them.
-pub(super) fn landed_commits(session: &Session) -> Result<Vec<Oid>> {
-    let objects = session.loaded.objects();
-    let mut commits = Vec::new();
-    for value in session.protected_values()?.into_values() {
-        if objects.contains(value)? && !objects.names_blob_or_tree(value) {
-            commits.push(objects.peel(value)?);
-        }
-    }
-    Ok(commits)
 }

@@ -13,7 +13,7 @@ use super::file_sizes::check_file_sizes;
 use super::footing::{Footing, Unsigned, check_not_below, start_on};
 use super::landed_start::check_starts_at_landed;
 use super::local_change::{cannot_stack, check_options, starting_commit};
-use super::new_credentials::{refuse_credentials_in_files, refuse_credentials_in_upload};
+use super::new_credentials::refuse_new_credentials;
 use super::old_base::old_bases;
 use super::other_history::check_has_no_other_history;
 use super::own_hooks;
@@ -21,6 +21,7 @@ use super::own_merge::Merger;
 use super::skipped_ci::refuse_skipped_ci;
 use crate::change_step::ChangeStep;
 use crate::changes::discussion::former_members::{give_up_once, giving_up};
+use crate::changes::hazards::credentials::AddedCredentials;
 use crate::changes::planning::branch::Branch;
 use crate::changes::planning::needed_rebase::check_not_swallowed;
 use crate::changes::planning::propose_request::Target;
@@ -86,17 +87,26 @@ pub(super) enum Prepared {
 }
 
 impl Prepared {
-    fn refuse_new_credentials(&self, writer: &Writer) -> Result<()> {
+    /// Returns `None` if nothing new would be uploaded.
+    fn added_credentials(&self, writer: &Writer) -> Result<Option<AddedCredentials>> {
         let session = writer.session();
         match self {
             Self::Ready(ready) if find_existing(writer, &ready.wanted).is_none() => {
-                refuse_credentials_in_upload(session, &ready.wanted, ready.is_squash())
+                let Some(to) = ready.wanted.to else {
+                    return Ok(None);
+                };
+                let mut added = AddedCredentials::in_upload(session, ready.wanted.from, to)?;
+                if ready.is_squash() {
+                    // The author has never seen that commit.
+                    added.found.iter_mut().for_each(|found| found.commit = None);
+                }
+                Ok(Some(added))
             }
             // Its commits are made when it is due. Its author may be gone then, so she hears this now.
             Self::Waits { commit, lower } => {
-                refuse_credentials_in_files(session, lower.commit, *commit)
+                AddedCredentials::in_files(session, Some(lower.commit), *commit).map(Some)
             }
-            _ => Ok(()),
+            _ => Ok(None),
         }
     }
 }
@@ -129,8 +139,10 @@ impl Order<'_> {
             }
             prepared => prepared?,
         };
-        if !self.intent.allows_credentials {
-            prepared.refuse_new_credentials(writer)?;
+        if !self.intent.allows_credentials
+            && let Some(added) = prepared.added_credentials(writer)?
+        {
+            refuse_new_credentials(writer.session(), added, &self.intent.revises)?;
         }
         Ok(prepared)
     }

@@ -13,6 +13,7 @@ use git_quorum_repository::wording::counted;
 use super::history::new_commits;
 use crate::changes::checks::unusual_passes::unusual_passes;
 use crate::changes::hazards::binaries::BinaryGuard;
+use crate::changes::hazards::credentials::AddedCredentials;
 use crate::changes::hazards::guards::{Hazard, HazardKind, inspect};
 use crate::changes::standing::proposal::ProposalView;
 use crate::changes::workspace::borrowed::Borrowed;
@@ -20,6 +21,10 @@ use crate::{Clock as _, Result, Session, SystemClock};
 
 /// How many hazards of one change are named.
 const HAZARDS_SHOWN: usize = 5;
+
+/// Of a change with more commits, only the resulting files are searched for credentials, because each
+/// view repeats the search. The number is arbitrary.
+const COMMITS_SEARCHED: usize = 200;
 
 /// How far the date of a commit may lie ahead, because clocks and time zones can be wrong.
 const SECONDS_AHEAD: u64 = 24 * 60 * 60;
@@ -39,7 +44,15 @@ impl Session {
             return Ok(Vec::new());
         }
         let mut warnings = unusual_passes(&self.loaded.tally, change.change_id);
-        warnings.extend(warning_on_dates(self, change.from, to)?);
+        let commits = new_commits(
+            self,
+            Span {
+                from: change.from,
+                to: change.to,
+            },
+        )?;
+        warnings.extend(warning_on_credentials(self, change.from, to, commits.len()));
+        warnings.extend(warning_on_dates(self, change.from, &commits));
         let Some(from) = change.from else {
             return Ok(warnings);
         };
@@ -112,18 +125,44 @@ fn warnings_on_addresses(session: &Session, from: Oid, to: Oid) -> Result<Vec<St
     Ok(warnings)
 }
 
-fn warning_on_dates(session: &Session, from: Option<Oid>, to: Oid) -> Result<Option<String>> {
+/// Searches the change again, so that the warning does not depend on the author's tool.
+fn warning_on_credentials(
+    session: &Session,
+    from: Option<Oid>,
+    to: Oid,
+    commits: usize,
+) -> Option<String> {
+    let searched = if commits <= COMMITS_SEARCHED {
+        AddedCredentials::in_upload(session, from, to)
+    } else {
+        AddedCredentials::in_files(session, from, to)
+    };
+    match searched {
+        Ok(added) if added.found.is_empty() => None,
+        Ok(added) => Some(format!(
+            "The change adds what looks like {}. If such a credential is real, revoke it, because \
+             whoever can fetch the change can read it.",
+            added.places()
+        )),
+        // The search reads more files than the patch shows, and a partial clone may lack them.
+        Err(error) => Some(format!(
+            "The change could not be searched for credentials: {}",
+            quote::line(&error.message)
+        )),
+    }
+}
+
+fn warning_on_dates(session: &Session, from: Option<Oid>, commits: &[Oid]) -> Option<String> {
     let objects = session.loaded.objects();
     let tomorrow = SystemClock::default().entry_time() + SECONDS_AHEAD;
-    let commits = new_commits(session, Span { from, to: Some(to) })?;
     let ahead = commits
         .iter()
         .find(|it| is_dated_after(objects, from, **it, tomorrow));
-    Ok(ahead.map(|commit| {
+    ahead.map(|commit| {
         format!(
             "Commit {} is dated more than a day ahead. The commits that tools make on top of it \
              can inherit that date.",
             commit.short()
         )
-    }))
+    })
 }
