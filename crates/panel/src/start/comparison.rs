@@ -2,7 +2,7 @@
 
 use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
-use git_quorum_team::detection::ci::{Ci, Coverage};
+use git_quorum_team::detection::ci::Coverage;
 use git_quorum_team::detection::files::Tests;
 use git_quorum_team::{Answer, Result};
 
@@ -74,8 +74,5 @@ fn compare(
     tests: Option<Tests>,
     given: &[String],
 ) -> Result<Coverage> {
-    with_project(site, at, |project| {
-        let own_files = project.own_file_names()?;
-        Ok(Ci::read(project)?.coverage(project, tests.as_ref(), given, &own_files))
-    })?
+    with_project(site, at, |project| project.coverage(tests.as_ref(), given))?
 }

@@ -6,7 +6,7 @@ use git_quorum_core::charter::limits::COMMAND_BYTES;
 use git_quorum_repository::quote;
 use serde::Deserialize;
 
-use super::ci::{Ci, Proposal};
+use super::ci::{Ci, Coverage, Manifest, Proposal};
 use super::files::{Project, Tests};
 use super::patterns::{lines_of, matches, table, words};
 use crate::Result;
@@ -130,18 +130,22 @@ impl Project<'_> {
         Ok(Tests::of(&setups, &checks))
     }
 
-    /// Returns the names of the files outside of examples, documents and vendored code.
-    pub fn own_file_names(&self) -> Result<BTreeSet<&str>> {
+    /// Compares some tests with the CI and the manifests. `given` are the names of their variables.
+    pub fn coverage(&self, tests: Option<&Tests>, given: &[String]) -> Result<Coverage> {
         let rules: Rules = table(include_str!("ecosystems.toml"))?;
-        let mut directories = BTreeMap::new();
-        let mut names = BTreeSet::new();
-        for file in &self.files {
-            let (path, name) = file.rsplit_once('/').unwrap_or(("", file));
-            if !*directories.entry(path).or_insert_with(|| rules.skips(path)) {
-                names.insert(name);
-            }
+        let ci = Ci::read(self)?;
+        let top = Directory {
+            project: self,
+            rules: &rules,
+            ci: &ci,
+            path: "",
+        };
+        let mut manifests = ci.manifests(self);
+        manifests.retain(|manifest| !rules.skips(manifest.directory));
+        for manifest in &mut manifests {
+            manifest.stands_alone = top.leaves_out(manifest);
         }
-        Ok(names)
+        Ok(ci.coverage(self, tests, given, &manifests))
     }
 }
 
@@ -178,6 +182,13 @@ fn joined(commands: &[String]) -> Option<String> {
     enclosed.reduce(|line, next| format!("{line} && {next}"))
 }
 
+/// Returns the top, and each directory on the way from there to this one.
+fn directories_down_to(path: &str) -> impl DoubleEndedIterator<Item = &str> {
+    let ends = path.match_indices('/');
+    [""].into_iter()
+        .chain(ends.filter_map(|(end, _)| path.get(..=end)))
+}
+
 impl<'a> Directory<'a> {
     /// Returns the ecosystems here and below, without those that another one tests.
     fn ecosystems(self) -> Vec<(Self, &'a Ecosystem)> {
@@ -210,6 +221,18 @@ impl<'a> Directory<'a> {
             }
         }
         false
+    }
+
+    /// Returns whether the tests of all directories above a manifest leave it out.
+    fn leaves_out(self, manifest: &Manifest<'a>) -> bool {
+        let rows = self.rules.ecosystems.iter();
+        let mut rows = rows.filter(|row| row.when.iter().any(|file| file == manifest.name));
+        let Some(condition) = rows.find_map(|row| row.stands_alone.as_ref()) else {
+            return false;
+        };
+        directories_down_to(manifest.directory)
+            .filter(|path| *path != manifest.directory)
+            .all(|path| Self { path, ..self }.holds(condition))
     }
 
     fn all(self, conditions: &[String]) -> bool {
@@ -253,6 +276,13 @@ impl<'a> Directory<'a> {
             lines.retain(|line| !line.trim_start().starts_with('#'));
             return lines;
         }
+        if files == "<ci-text>" {
+            let mut lines = Vec::new();
+            for file in self.ci.files() {
+                lines.extend(lines_of(file, &(self.project.read)(file)));
+            }
+            return lines;
+        }
         if files == "<jobs>" {
             return self.ci.jobs();
         }
@@ -272,11 +302,8 @@ impl<'a> Directory<'a> {
             let run = if path.is_empty() { run } else { "" };
             return (None, here.at_top(format!("{run}{}", proposal.command)));
         }
-        let above = path
-            .rmatch_indices('/')
-            .filter_map(|(end, _)| path.get(..=end));
-        let mut above = above.chain([""]).map(|path| Self { path, ..self });
-        let root = above.find(|it| it.holds(JS_ROOT)).unwrap_or(here);
+        let mut above = directories_down_to(path).map(|path| Self { path, ..self });
+        let root = above.rfind(|it| it.holds(JS_ROOT)).unwrap_or(here);
         let line = format!("{} {}", root.expand("{js}"), proposal.command);
         (Some(root.command("{js-setup}")), here.at_top(line))
     }

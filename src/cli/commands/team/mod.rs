@@ -3,6 +3,7 @@
 mod ci;
 mod first_tests;
 mod instructions;
+mod left_out;
 mod member_args;
 mod new;
 mod one_person;

@@ -25,6 +25,7 @@ use serde::Serialize;
 use super::ci::CiSetup;
 use super::first_tests::{self, Readiness};
 use super::instructions::{steps, summary};
+use super::left_out::LeftOut;
 use super::member_args::Members;
 use super::one_person::{self, AGENT, BOX, NewlyMade};
 use super::protection;
@@ -277,6 +278,7 @@ fn make_team(repo: Repo, args: &NewArgs, layout: Layout) -> CommandResult {
     if let Readiness::Red(text) = &prepared.readiness {
         made.notes.push(Note::ToDo(text.clone()));
     }
+    made.notes.extend(prepared.left_out.note().map(Note::ToDo));
     if let Some(ci) = &prepared.ci {
         let notes = ci.save(&session.repo, &made.view)?;
         made.notes.extend(notes.into_iter().map(Note::ToDo));
@@ -352,6 +354,8 @@ struct Prepared {
     protection: Protection,
     readiness: Readiness,
     ci: Option<CiSetup>,
+    /// Empty if the plan has named it.
+    left_out: LeftOut,
 }
 
 /// Adds the tests to a request, tries them, and asks all questions.
@@ -394,10 +398,14 @@ fn prepare(
         Some(line) => first_tests::try_out(repo, &start, line, &protection)?,
         None => Readiness::Ready,
     };
+    let mut left_out = match ci_names {
+        Some(_) => LeftOut::default(),
+        None => LeftOut::by(repo, &start, command)?,
+    };
     if is_one_person {
         request.found_lists = one_person::find_lists(repo, request, &start)?;
         if !args.yes {
-            one_person::confirm_plan(repo, request, &start)?;
+            one_person::confirm_plan(repo, request, &start, &std::mem::take(&mut left_out))?;
         }
     }
     Ok(Prepared {
@@ -405,6 +413,7 @@ fn prepare(
         protection,
         readiness,
         ci,
+        left_out,
     })
 }
 

@@ -13,6 +13,7 @@ use git_quorum_team::setup::team::{NewTeam, StartingPoint, Team};
 use git_quorum_team::{Answer, Code, Context, Error, Note, Result, Session, parse_name};
 
 use super::first_tests::Readiness;
+use super::left_out::LeftOut;
 use super::test_advice::advice_on_tests;
 use crate::cli::commands::watch::start_for_new_team;
 use crate::cli::{Failure, shell, terminal};
@@ -87,7 +88,12 @@ pub(super) fn find_lists(
 }
 
 /// Shows the plan, and fails unless she agrees.
-pub(super) fn confirm_plan(repo: &Repo, request: &NewTeam, start: &StartingPoint) -> Result<()> {
+pub(super) fn confirm_plan(
+    repo: &Repo,
+    request: &NewTeam,
+    start: &StartingPoint,
+    left_out: &LeftOut,
+) -> Result<()> {
     let branch = quote::line(RefName::shorten(start.branch.as_str()));
     let mut lines = vec![format!(
         "The plan: your agents propose changes, you approve them as {}, and a watcher on this machine \
@@ -98,6 +104,7 @@ pub(super) fn confirm_plan(repo: &Repo, request: &NewTeam, start: &StartingPoint
         Some(line) => format!("The tests are: {}", quote::line(line)),
         None => "No tests were found, so none are required. --check COMMAND names some.".to_owned(),
     });
+    lines.extend(left_out.in_plan());
     for list in &request.found_lists {
         lines.push(format!(
             "If two changes add to {list} at one place, both additions stay."

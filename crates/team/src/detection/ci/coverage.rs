@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::job::is_this_system;
+use super::manifests::{Manifest, Started, Unreached};
 use super::rules::{Rules, has_word};
 use super::scripts::{Runner, Script, started_by};
 use super::shell::{Command, Shell};
@@ -16,6 +17,9 @@ use crate::detection::patterns::matches;
 
 /// How many scripts of the tests are looked into.
 const MOST_SCRIPTS: usize = 200;
+
+/// The rank of a command that runs tests. All others follow it.
+const TEST: u8 = 0;
 
 /// The CI of a project, compared with the tests of a panel.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -36,6 +40,8 @@ pub struct Coverage {
     pub systems: Vec<String>,
     /// The languages of the project for which the tests start no program.
     pub languages: Vec<String>,
+    /// The paths of the manifests that the tests do not reach, such as `Gemfile`.
+    pub manifests: Vec<String>,
     /// The files of CI whose commands are unknown.
     pub unread: Vec<UnreadFile>,
 }
@@ -55,6 +61,8 @@ pub struct CiCommand {
     pub step: Option<String>,
     /// Why CI runs it.
     pub purpose: Purpose,
+    #[serde(skip)]
+    pub(super) is_test: bool,
 }
 
 /// A file of CI that was not read, or only in part.
@@ -75,14 +83,13 @@ pub(super) struct Run<'a> {
 }
 
 impl Ci {
-    /// Compares CI with some tests. `given` are the names of the variables that they get, and
-    /// `own_files` those of the files that show the project's languages.
-    pub fn coverage(
+    /// Compares CI with some tests. `given` are the names of the variables that they get.
+    pub(crate) fn coverage(
         &self,
         project: &Project<'_>,
         tests: Option<&Tests>,
         given: &[String],
-        own_files: &BTreeSet<&str>,
+        manifests: &[Manifest<'_>],
     ) -> Coverage {
         let run = Run::of(&self.rules, project, tests);
         let mut steps = Vec::from_iter(&self.steps);
@@ -97,15 +104,17 @@ impl Ci {
             file: file.clone(),
             why: why.clone(),
         });
+        let unreached = self.unreached(project, tests, manifests);
         Coverage {
             check: tests.map(|it| it.check.clone()),
             setup: tests.and_then(|it| it.setup.clone()),
-            run: listed(&covered),
-            left_out: listed(&left_out),
+            run: self.listed(&covered),
+            left_out: self.listed(&left_out),
             services: self.services.iter().cloned().collect(),
             variables: variables.cloned().collect(),
             systems: systems.cloned().collect(),
-            languages: self.untested_languages(project, tests, own_files),
+            languages: unreached.languages,
+            manifests: unreached.manifests,
             unread: unread.collect(),
         }
     }
@@ -122,7 +131,7 @@ impl Ci {
             command
         };
         let distance = if has_word(text, &words.tests) {
-            0
+            TEST
         } else if words.mentions_check(text) {
             1
         } else if words.mentions_check(name) {
@@ -133,41 +142,44 @@ impl Ci {
         (step.purpose, distance)
     }
 
-    fn untested_languages(
+    fn unreached(
         &self,
         project: &Project<'_>,
         tests: Option<&Tests>,
-        own_files: &BTreeSet<&str>,
-    ) -> Vec<String> {
+        manifests: &[Manifest<'_>],
+    ) -> Unreached {
         let Some(tests) = tests else {
-            return Vec::new();
+            return Unreached::default();
         };
-        // The setup only installs.
+        // The setup only installs, and so may a part of a team's one line.
         let mut run = Run::of(&self.rules, project, None);
         run.add_line(project, &tests.check, "");
-        let mut text = tests.check.clone();
-        text.extend(run.scripts.iter().map(|it| it.full_text(project)));
-        let mut languages = Vec::from_iter(&self.rules.languages);
-        languages.retain(|(_, it)| own_files.iter().any(|name| matches(&it.files, name)));
-        // Whatever the command is, it is meant for the only language of a project.
-        if languages.len() == 1 {
-            return Vec::new();
+        let mut started = Vec::new();
+        for (directory, words) in run.commands {
+            let text = words.join(" ");
+            if !self.rules.commands.is_preparation(&text) {
+                started.push(Started { directory, text });
+            }
         }
-        languages.retain(|(_, it)| !has_word(&text, &it.programs));
-        languages.into_iter().map(|it| it.0.clone()).collect()
+        started.extend(run.scripts.iter().map(|script| Started {
+            directory: script.directory.clone(),
+            text: script.full_text(project),
+        }));
+        Unreached::of(&self.rules, manifests, &started)
     }
-}
 
-fn listed(steps: &[&Step]) -> Bounded<CiCommand> {
-    let commands = steps.iter().map(|step| CiCommand {
-        command: step.command.text.clone(),
-        directory: step.command.directory.trim_end_matches('/').to_owned(),
-        file: step.file.clone(),
-        job: step.job.clone(),
-        step: step.name.clone(),
-        purpose: step.purpose,
-    });
-    Bounded::first(commands.collect(), steps.len())
+    fn listed(&self, steps: &[&Step]) -> Bounded<CiCommand> {
+        let commands = steps.iter().map(|step| CiCommand {
+            command: step.command.text.clone(),
+            directory: step.command.directory.trim_end_matches('/').to_owned(),
+            file: step.file.clone(),
+            job: step.job.clone(),
+            step: step.name.clone(),
+            purpose: step.purpose,
+            is_test: self.rank(step) == (Purpose::Check, TEST),
+        });
+        Bounded::first(commands.collect(), steps.len())
+    }
 }
 
 impl<'a> Run<'a> {
@@ -201,15 +213,27 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Adds a script. That of a package is one line of the shell, so its commands count too.
+    /// Adds a script, and the rules that it needs. That of a package is one line of the shell, so its
+    /// commands count too.
     pub(crate) fn add_script(&mut self, project: &Project<'_>, script: Script) {
         if self.scripts.len() == MOST_SCRIPTS || !self.scripts.insert(script.clone()) {
             return;
         }
-        if script.runner == Runner::Package
-            && let Some(definition) = script.definition(project)
-        {
-            self.add_line(project, &definition.commands, &script.directory);
+        let Some(definition) = script.definition(project) else {
+            return;
+        };
+        match script.runner {
+            Runner::Package => self.add_line(project, &definition.commands, &script.directory),
+            Runner::Make | Runner::Just => {
+                for name in definition.needs.split_whitespace() {
+                    let needed = Script {
+                        name: name.to_owned(),
+                        ..script.clone()
+                    };
+                    self.add_script(project, needed);
+                }
+            }
+            Runner::Task | Runner::File => {}
         }
     }
 

@@ -1,4 +1,4 @@
-//! Compares the tests of a panel with the CI of its project
+//! Compares the tests of a team or a panel with the CI of its project
 //! ([CI and what the tests leave out](../../../../../docs/panels/reference/ci.md)).
 //!
 //! `files.rs` turns the files of each CI system into one list of steps. `proposal.rs` chooses the
@@ -9,6 +9,7 @@ mod coverage;
 mod files;
 mod gitlab;
 mod job;
+mod manifests;
 mod proposal;
 mod reader;
 mod rules;
@@ -20,6 +21,7 @@ pub mod yaml;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use coverage::{CiCommand, Coverage};
+pub(crate) use manifests::Manifest;
 pub(crate) use proposal::Proposal;
 pub use rules::Purpose;
 use rules::Rules;
@@ -65,6 +67,11 @@ impl Ci {
             jobs.push(texts.join(" "));
         }
         jobs
+    }
+
+    /// Returns the names of the files that have commands.
+    pub(crate) fn files(&self) -> BTreeSet<&str> {
+        self.steps.iter().map(|step| step.file.as_str()).collect()
     }
 
     /// Returns the names of the files whose commands are unknown.

@@ -141,7 +141,7 @@ impl Words {
 
 impl Commands {
     /// Returns whether each part of a script only prepares others.
-    fn is_preparation(&self, script: &str) -> bool {
+    pub(crate) fn is_preparation(&self, script: &str) -> bool {
         let parts = script.split(['\n', ';', '|', '&']).map(str::trim);
         let mut commands = parts.filter(|it| !it.is_empty() && !it.starts_with('#'));
         commands.all(|command| {

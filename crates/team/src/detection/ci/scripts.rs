@@ -32,7 +32,7 @@ pub(super) struct Script {
 #[derive(Clone, Default)]
 pub(super) struct Definition {
     /// A text that names the tasks which run first.
-    needs: String,
+    pub needs: String,
     /// Its commands, a line each.
     pub commands: String,
 }

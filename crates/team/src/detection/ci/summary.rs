@@ -11,21 +11,32 @@ const ITEMS: usize = 6;
 const WIDTH: usize = 80;
 
 impl Coverage {
-    /// Returns a message that lists what is left out, and others that say what to do about it.
-    /// Returns none if no check is left out.
-    pub fn warnings(&self) -> Vec<String> {
+    /// Returns a line for each test of CI that is left out, for the first other checks, and for each
+    /// kind of [surroundings](Self::surroundings).
+    pub fn omissions(&self) -> Vec<String> {
         let mut checks = Vec::new();
+        let mut tests = 0;
         for command in &self.left_out.shown {
             let label = command.label();
             if command.purpose == Purpose::Check && !checks.contains(&label) {
                 checks.push(label);
+                tests += usize::from(command.is_test);
             }
         }
-        let mut parts = Vec::from_iter(checks.iter().take(ITEMS).map(|it| shortened(it)));
-        if checks.len() > ITEMS {
-            parts.push(format!("…{}", and_more(checks.len() - ITEMS)));
+        // The tests come first.
+        let shown = tests.clamp(ITEMS, SHOWN);
+        let mut lines = Vec::from_iter(checks.iter().take(shown).map(|label| shortened(label)));
+        if checks.len() > shown {
+            lines.push(format!("…{}", and_more(checks.len() - shown)));
         }
-        parts.extend(self.surroundings(Some(ITEMS)));
+        lines.extend(self.surroundings(Some(ITEMS)));
+        lines
+    }
+
+    /// Returns a message that lists what a panel leaves out, and others that say what to do about it.
+    /// Returns none if no check is left out.
+    pub fn warnings(&self) -> Vec<String> {
+        let parts = self.omissions();
         if parts.is_empty() {
             return parts;
         }
@@ -43,14 +54,15 @@ impl Coverage {
         !self.left_out.shown.is_empty() || !self.run.shown.is_empty() || !self.unread.is_empty()
     }
 
-    /// Describes all that is left out beside commands. `limit` applies to each kind.
+    /// Describes all that is left out beside commands. `limit` applies to each kind, except that
+    /// manifests stand for tests, and so get the room of those.
     pub fn surroundings(&self, limit: Option<usize>) -> Vec<String> {
         let mut lines = Vec::new();
-        for (kind, names) in [
-            ("services", &self.services),
-            ("variables of services", &self.variables),
-            ("operating systems", &self.systems),
-            ("languages", &self.languages),
+        for (kind, names, limit) in [
+            ("manifests", &self.manifests, limit.and(Some(SHOWN))),
+            ("services", &self.services, limit),
+            ("variables of services", &self.variables, limit),
+            ("operating systems", &self.systems, limit),
         ] {
             if !names.is_empty() {
                 let most = limit.unwrap_or(names.len());

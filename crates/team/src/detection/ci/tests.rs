@@ -22,10 +22,8 @@ fn compared(files: &[(&str, &str)], check: Option<&str>) -> Coverage {
         check: it.to_owned(),
     });
     let tests = given.or_else(|| project.tests().unwrap());
-    let ci = Ci::read(&project).unwrap();
     let variables = ["REDIS_URL".to_owned()];
-    let own_files = project.own_file_names().unwrap();
-    ci.coverage(&project, tests.as_ref(), &variables, &own_files)
+    project.coverage(tests.as_ref(), &variables).unwrap()
 }
 
 fn detected(files: &[(&str, &str)]) -> String {
@@ -219,6 +217,47 @@ fn a_language_that_the_tests_do_not_reach_is_named_with_or_without_ci() {
     );
     let all = compared(&[PACKAGE, ("Gemfile", ""), make], Some("make test"));
     assert!(all.warnings().is_empty());
+}
+
+#[test]
+fn each_manifest_that_a_command_does_not_reach_is_named() {
+    let workspace = ("pnpm-workspace.yaml", "packages:\n  - web");
+    let web = ("web/package.json", PACKAGE.1);
+    let modules = [("go.mod", ""), ("sdk/go.mod", "")];
+    let maven = [PACKAGE, ("pom.xml", ""), ("core/pom.xml", "")];
+    for (files, check, expected) in [
+        (&[PACKAGE, web][..], "npm test", "web/package.json"),
+        (&[PACKAGE, web], "npm test && npm --prefix web test", ""),
+        (&[PACKAGE, web], "cd web && npm test", "package.json"),
+        (&[PACKAGE, web, workspace], "pnpm -r test", ""),
+        (&modules, "go test ./...", "sdk/go.mod"),
+        (&maven, "npm test", "pom.xml"),
+        (&maven, "(npm ci) && mvn test", "package.json"),
+        (&[("Gemfile", "")], "./run-tests", ""),
+    ] {
+        let named = compared(files, Some(check)).manifests;
+        assert_eq!(named.join(" "), expected, "{check}");
+    }
+}
+
+#[test]
+fn each_test_of_ci_is_named_however_many_other_checks_it_has() {
+    let tests = Vec::from_iter((0..9).map(|n| format!("rspec part{n}")));
+    let commands = Vec::from_iter(
+        ["rubocop"]
+            .into_iter()
+            .chain(tests.iter().map(String::as_str)),
+    );
+    let coverage = compared(&[(CI, &workflow(&commands))], Some("true"));
+    assert_eq!(coverage.omissions()[..9], tests);
+}
+
+#[test]
+fn a_rule_that_the_tests_need_is_not_left_out() {
+    let make = ("Makefile", "test: check\ncheck:\n\t./t\nslow:\n\t./s");
+    let ci = workflow(&["make check", "make slow"]);
+    let coverage = compared(&[make, (CI, &ci)], Some("make test"));
+    assert_eq!(coverage.omissions(), ["make slow"]);
 }
 
 #[test]

@@ -99,7 +99,7 @@ fn each_language_and_each_module_is_tested() {
     assert_finds(
         &files,
         "cd 'web ui' && npm install",
-        "(go test -count=1 $(go list ./... | grep -v /node_modules/)) && (cd sdk && go test -count=1 ./...) && (cd 'web ui' && npm run test)",
+        "(go test -v -count=1 $(go list ./... | grep -v /node_modules/)) && (cd sdk && go test -v -count=1 ./...) && (cd 'web ui' && npm run test)",
     );
 }
 
@@ -109,7 +109,7 @@ fn a_go_workspace_names_its_modules_at_any_depth() {
     assert_finds(
         &files,
         "",
-        "go test -count=1 $(go list -m | sed 's|$|/...|')",
+        "go test -v -count=1 $(go list -m | sed 's|$|/...|')",
     );
 }
 
@@ -320,5 +320,33 @@ fn no_project_is_left_out_for_its_depth_a_part_of_its_name_or_a_rule_that_builds
             check,
             format!("make -B test && (cd {directory} && npm run test)")
         );
+    }
+}
+
+#[test]
+fn an_installer_is_as_strict_about_its_lock_file_as_ci() {
+    let uv = [("uv.lock", "name = \"pytest\""), ("conftest.py", "")];
+    let tox = [uv[0], uv[1], ("tox.ini", "runner = uv-venv-lock-runner")];
+    let yarn = [
+        ("package.json", SCRIPT),
+        ("yarn.lock", "# yarn lockfile v1"),
+    ];
+    let bun = [("package.json", SCRIPT), ("bun.lock", "")];
+    let pipenv = [("Pipfile", "pytest = '*'"), ("Pipfile.lock", "")];
+    for (files, step, end) in [
+        (&uv[..], "run: uv sync", "uv sync"),
+        (&uv, "run: uv sync --locked", "uv sync --locked"),
+        (&uv, "run: uv lock --check", "uv sync --locked"),
+        (&uv, "run: uv sync, env: {UV_LOCKED: 1}", "uv sync --locked"),
+        (&uv, "run: uv run --frozen pytest", "uv sync --frozen"),
+        (&tox, "run: tox", "uv sync --locked"),
+        (&yarn, "run: yarn", "yarn install"),
+        (&yarn, "run: yarn --frozen-lockfile", "--frozen-lockfile"),
+        (&bun, "run: bun ci", "bun install --frozen-lockfile"),
+        (&pipenv, "run: pipenv install --deploy", "--dev --deploy"),
+    ] {
+        let ci = format!("on: push\njobs:\n  ci:\n    steps: [{{{step}}}]");
+        let (setup, _) = found(&[files, &[(CI, &ci)]].concat());
+        assert!(setup.ends_with(end), "{step}: {setup}");
     }
 }
