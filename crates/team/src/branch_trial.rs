@@ -62,10 +62,11 @@ fn with_project<T>(
     act: impl FnOnce(&Project<'_>) -> Result<T>,
 ) -> Result<T> {
     let top = repo.work_dir();
+    let of_tests = host.as_tests_see_it(repo)?;
     in_commit(
         repo,
         commit,
-        &|name| find_program(name, top, host).is_ok(),
+        &|name| find_program(name, top, &of_tests).is_ok(),
         act,
     )?
 }
@@ -127,7 +128,7 @@ impl BranchTrial {
         let checkout = Checkout::new(repo, &self.branch, (None, self.commit));
         let command = launcher.on_landed(checkout, &self.check, &self.line)?;
         let is_confined = command.is_confined();
-        let files = CheckFiles::of_landed(repo, self.commit, usual_remote(repo)?.as_deref());
+        let files = CheckFiles::of_trial(repo, self.commit, usual_remote(repo)?.as_deref());
         let mut run = CheckRun::new(&self.check, command, files, Tested::Once, &Logs::of(repo))?;
         let (ending, has_started) = match run.run(&AtomicBool::new(false), output) {
             Ok(finished) if finished.outcome.passed => {

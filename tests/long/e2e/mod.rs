@@ -64,6 +64,7 @@ mod people;
 mod people_and_a_box;
 mod plans;
 mod polls;
+mod project_tests;
 mod propose_wait;
 mod proposed_code;
 mod protection;

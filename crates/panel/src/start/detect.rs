@@ -93,7 +93,8 @@ pub(super) fn with_project<T>(
     (repo, commit): (&Repo, Oid),
     act: impl FnOnce(&Project<'_>) -> T,
 ) -> Result<T> {
-    let has_program = |name: &str| find_program(name, site.top(), site.host).is_ok();
+    let of_tests = site.host.as_tests_see_it(site.repo)?;
+    let has_program = |name: &str| find_program(name, site.top(), &of_tests).is_ok();
     in_commit(repo, commit, &has_program, act)
 }
 

@@ -1,6 +1,6 @@
 //! Applies the options of `start` to the text of a panel's settings. The owner's own lines stay.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use git_quorum_core::charter::MemberName;
@@ -14,7 +14,7 @@ use git_quorum_team::file::with_real_directory;
 use git_quorum_team::host::Words;
 use git_quorum_team::host::toolchains::version_choices;
 use git_quorum_team::network::is_proxy;
-use git_quorum_team::runtime::jobs::runner;
+use git_quorum_team::runtime::jobs::{WorkingTrees, runner};
 use git_quorum_team::session::service::FORGE_MEMBER;
 use git_quorum_team::{Code, Error, Result, parse_name};
 use serde::de::DeserializeOwned;
@@ -442,7 +442,14 @@ impl Document {
         let Some(found) = self.tool_settings(site)? else {
             return Ok(());
         };
-        for (name, entries) in [("variables", found.variables), ("home", found.home)] {
+        let trees = WorkingTrees::of(site.repo)?;
+        let mut variables = BTreeMap::new();
+        for (name, text) in found.variables {
+            if let Some(kept) = trees.value_without(name.as_ref(), text.as_ref()) {
+                variables.insert(name, kept.to_string_lossy().into_owned());
+            }
+        }
+        for (name, entries) in [("variables", variables), ("home", found.home)] {
             let table = self.table(&["testers", TESTER, name])?;
             table.clear();
             table.extend(entries);

@@ -37,6 +37,17 @@ impl Repo {
         std::iter::once(self).chain(present)
     }
 
+    /// Returns the top directories of all working trees of this repository and of its sources.
+    pub fn working_trees_with_sources(&self) -> Result<Vec<PathBuf>, RepoError> {
+        let mut paths = Vec::new();
+        for repo in self.and_sources() {
+            // Git does not list the main working tree if its git directory lies elsewhere.
+            paths.push(repo.work_dir().to_owned());
+            paths.extend(repo.working_tree_paths()?);
+        }
+        Ok(paths)
+    }
+
     /// Returns the part of `lacking` without which a check of a change must not run.
     ///
     /// People leave out submodules and large files that their tests do not need. So a check runs

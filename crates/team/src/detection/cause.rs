@@ -13,6 +13,7 @@ use super::test_output::names_a_test;
 use crate::Result;
 use crate::file::with_real_directory;
 use crate::host::Host;
+use crate::runtime::jobs::{imported_by_shell, is_missing_toolchain};
 
 /// The directories of a clone into which package managers install programs.
 const INSTALLED: [&str; 3] = ["node_modules/.bin", ".venv/bin", "venv/bin"];
@@ -60,6 +61,10 @@ enum Subject {
     ProgramOfClone,
     /// This interpreter, if the owner's shell finds it in the clone. The tests get another one.
     Interpreter(String),
+    /// A module that the owner's Python imports from the clone.
+    EditableInstall,
+    /// Nothing, if the line says that a toolchain is missing.
+    MissingToolchain,
     /// A file that the clone has and the commit lacks.
     UncommittedFile,
     /// A variable that the tests do not get.
@@ -133,6 +138,9 @@ impl Failure<'_> {
             if line.len() > LINE_BYTES || !matches(&any_subject, line) || names_a_test(line) {
                 continue;
             }
+            if matches!(row.subject, Subject::MissingToolchain) && !is_missing_toolchain(line) {
+                continue;
+            }
             for word in words(line, "._-/") {
                 if matches(&row.lines.replace("{}", word), line)
                     && let Some(subject) = self.blame(&row.subject, word)
@@ -146,7 +154,8 @@ impl Failure<'_> {
 
     fn blame(&self, subject: &Subject, word: &str) -> Option<String> {
         match subject {
-            Subject::Nothing => Some(String::new()),
+            Subject::Nothing | Subject::MissingToolchain => Some(String::new()),
+            Subject::EditableInstall => self.is_editable_install(word).then(|| word.to_owned()),
             Subject::Denial => {
                 let is_denied = self
                     .lines
@@ -171,6 +180,13 @@ impl Failure<'_> {
             Subject::Path => word.starts_with('/').then(|| word.to_owned()),
             Subject::ReadablePath => self.readable_path(word),
         }
+    }
+
+    fn is_editable_install(&self, module: &str) -> bool {
+        let scratch = &self.host.options.scratch;
+        let directories = imported_by_shell(self.clone, &self.host.environment, scratch);
+        let mut packages = directories.iter().map(|directory| directory.join(module));
+        packages.any(|package| package.is_dir() || package.with_extension("py").is_file())
     }
 
     /// Returns the path in the clone of a program that the owner's shell or package manager finds.
@@ -370,6 +386,7 @@ mod tests {
             ("mkdir '/var/a': Permission denied", "may not write /var/a"),
             ("sh: 1: tox: not found", "env/bin/tox is in your clone"),
             ("sh: 1: jest: not found", "--setup"),
+            ("error: toolchain '2.0' is not installed", "the toolchain"),
         ] {
             let text = explained(&files, output);
             assert!(text.contains(cure), "{output}: {text}");

@@ -13,7 +13,7 @@ use git_quorum_repository::repo::Repo;
 
 use crate::Result;
 use crate::runtime::jobs::ci::TOKEN_FILE_KEY;
-use crate::runtime::jobs::{RunOptions, Surroundings};
+use crate::runtime::jobs::{RunOptions, Surroundings, WorkingTrees};
 pub use installation::{Installation, find_program};
 pub use notifier::Notifier;
 pub use words::Words;
@@ -70,6 +70,13 @@ impl Host {
             host.set(name, value);
         }
         host
+    }
+
+    /// Returns a copy whose `PATH` has only the programs that the tests of a clone can start.
+    pub fn as_tests_see_it(&self, repo: &Repo) -> Result<Self> {
+        let whole = self.variable("PATH").unwrap_or_default();
+        let outside = WorkingTrees::of(repo)?.value_without("PATH".as_ref(), whole);
+        Ok(self.with([("PATH", outside.unwrap_or_default())]))
     }
 
     /// Returns the variables of a job. Each of `asked` is `NAME` or `NAME=VALUE`.

@@ -199,7 +199,7 @@ impl Testers {
             tester,
             check,
             target: main.name.as_str(),
-            files: CheckFiles::of_landed(&session.repo, main.commit, None),
+            files: CheckFiles::of_landed(&session.repo, main.commit),
             tested: Tested::Main { must_run },
             main: Some(main.commit),
             is_approved: true,

@@ -20,7 +20,7 @@ use crate::excerpt::start_of;
 use crate::logs::log_line;
 use crate::session::writer::Writer;
 
-/// How the cause in a notice begins if the tester could not fetch the files.
+/// How the cause in a notice begins if the tester could not fetch the files, or a toolchain.
 pub(super) const CANNOT_FETCH: &str = "it cannot fetch ";
 
 /// The longest reason that a status shows, in characters. Those that a tester writes are shorter.
@@ -56,6 +56,24 @@ impl FilesNotFetched {
     }
 
     pub(crate) fn behind(error: &Error) -> Option<&Self> {
+        error.source()?.downcast_ref()
+    }
+}
+
+/// Why the tools of a tester cannot test a change. The text names nothing of its machine.
+#[derive(Debug, Clone, Copy, thiserror::Error)]
+pub(crate) enum UnfitTools {
+    #[error(
+        "{CANNOT_FETCH}a toolchain that the tests need. Somebody must install it on the tester's \
+         machine."
+    )]
+    MissingToolchain,
+    #[error("the tester's Python imports the project from a working tree. Uninstall it there.")]
+    ImportsWorkingTree,
+}
+
+impl UnfitTools {
+    fn behind(error: &Error) -> Option<&Self> {
         error.source()?.downcast_ref()
     }
 }
@@ -152,6 +170,7 @@ pub fn no_result_notices(
         Some(FailedInConfinement::ClosedPorts) => format!(
             "it fails on {branch} too. Before the approvals, it cannot reach the tester's services."
         ),
+        None if let Some(tools) = UnfitTools::behind(error) => tools.to_string(),
         None if error.code == Code::CommandFailed && change.from.is_some() => format!(
             "it fails on {branch} too. Either {branch} is red, or this machine lacks a tool."
         ),

@@ -11,8 +11,10 @@ use git_quorum_repository::repo::{Lacking, Warmth};
 
 use super::command::CheckCommand;
 use super::company::Checks;
+use super::editable_installs::refuse_imported_tree;
 use super::files::CheckFiles;
 use super::log::{Logs, RunLog};
+use super::missing_toolchain::refuse_missing_toolchain;
 use super::reruns::{self, Base, Candidate, Ended, Next, Run};
 use crate::changes::checks::no_result::FailedInConfinement;
 use crate::changes::reviewing::check::CheckOutcome;
@@ -211,6 +213,7 @@ impl Running<'_> {
         let job = &mut *self.job;
         let is_tested = run.commit == job.files.tested;
         let prepared = job.files.prepare(&mut job.command, run, self.stop)?;
+        refuse_imported_tree(&job.files.repo, &job.command, &prepared, self.stop)?;
         let note = job.files.note_on(&prepared.lacking);
         if is_tested {
             job.log.restart();
@@ -230,6 +233,9 @@ impl Running<'_> {
             return Err(Error::internal("The run was ended."));
         }
         if is_tested && !outcome.passed {
+            if matches!(job.tested, Tested::Proposal(_)) {
+                refuse_missing_toolchain(&job.log)?;
+            }
             job.has_failed.store(true, Ordering::Relaxed);
             outcome.log = job.log.keep();
         }

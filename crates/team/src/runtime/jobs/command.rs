@@ -10,6 +10,7 @@ use super::extra_files::ExtraFiles;
 use super::fixed_directory::FixedDirectory;
 use super::full_disk::{is_full, watching_disks};
 use super::log::RunLog;
+use super::working_trees::WorkingTrees;
 use crate::changes::checks::no_result::FailedInConfinement;
 use crate::changes::reviewing::check::{CheckOutcome, outcome_of};
 use crate::error::{Error, Result};
@@ -36,15 +37,24 @@ pub struct RunOptions {
 impl RunOptions {
     /// Returns the request to run a program with its arguments, through `quorum.runner` if it is set.
     pub fn request(&self, repo: &Repo, words: &[OsString]) -> Result<IsolatedCommand> {
-        let mut command = Vec::new();
-        if let Some(runner) = runner(repo)? {
-            command = runner_prefix(&runner);
-        }
-        command.extend_from_slice(words);
-        Ok(self.plain_request(command))
+        let Some(runner) = runner(repo)? else {
+            return self.direct_request(repo, words.to_vec());
+        };
+        Ok(self.plain_request([&runner_prefix(&runner), words].concat()))
     }
 
-    pub(super) fn plain_request(&self, command: Vec<OsString>) -> IsolatedCommand {
+    /// Returns the request to run a program on this machine, where it must find no working tree.
+    pub(super) fn direct_request(
+        &self,
+        repo: &Repo,
+        command: Vec<OsString>,
+    ) -> Result<IsolatedCommand> {
+        let mut request = self.plain_request(command);
+        WorkingTrees::of(repo)?.remove_from(&mut request.environment);
+        Ok(request)
+    }
+
+    fn plain_request(&self, command: Vec<OsString>) -> IsolatedCommand {
         IsolatedCommand {
             command,
             environment: self.environment.clone(),

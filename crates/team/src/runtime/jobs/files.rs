@@ -8,6 +8,7 @@ use git_quorum_repository::repo::{Downloads, Lacking, NotFetched, Prepared, Repo
 
 use super::command::CheckCommand;
 use super::reruns::Run;
+use crate::Code;
 use crate::changes::checks::no_result::FilesNotFetched;
 use crate::changes::reviewing::check::{note_on_lacking, proposed_commit, refuse_lacking_in};
 use crate::changes::versions::stacks::is_approved;
@@ -25,6 +26,8 @@ pub struct CheckFiles {
     pub tested: Oid,
     /// Whether the command runs whatever is missing. Its caller then says so.
     pub may_be_incomplete: bool,
+    /// Whether the run shows if a tester can test changes, so that it needs the same files as those.
+    is_trial: bool,
     /// `None` if nothing may be fetched.
     downloads: Option<Downloads>,
 }
@@ -51,31 +54,42 @@ impl CheckFiles {
             before: change.and_then(|it| it.from),
             tested: proposed_commit(session, proposal)?,
             may_be_incomplete: false,
+            is_trial: false,
             downloads,
         })
     }
 
-    /// The same for the value of a protected branch.
-    pub fn of_landed(repo: &Repo, commit: Oid, remote: Option<&str>) -> Self {
+    /// The same for the value of a panel's protected branch.
+    pub fn of_landed(repo: &Repo, commit: Oid) -> Self {
         Self {
             repo: repo.clone(),
             label: commit.short(),
             before: Some(commit),
             tested: commit,
             may_be_incomplete: false,
+            is_trial: false,
+            downloads: None,
+        }
+    }
+
+    /// The same for the trial of a team's check on a protected branch.
+    pub(crate) fn of_trial(repo: &Repo, commit: Oid, remote: Option<&str>) -> Self {
+        Self {
+            is_trial: true,
             downloads: remote.map(|remote| Downloads {
                 repo: repo.clone(),
                 remote: remote.to_owned(),
                 landed: Some(commit),
                 is_approved: true,
             }),
+            ..Self::of_landed(repo, commit)
         }
     }
 
     /// Writes the files for a run, with all that can be fetched. Ends early when `stop` is set.
     ///
     /// # Errors
-    /// [`Code::FilesMissing`](crate::Code::FilesMissing) if a proposal needs something that cannot
+    /// [`Code::FilesMissing`] if a proposal needs something that cannot
     /// be had.
     pub(super) fn prepare(
         &self,
@@ -84,6 +98,12 @@ impl CheckFiles {
         stop: &AtomicBool,
     ) -> Result<Prepared> {
         let (prepared, failure) = self.write(command, run, stop).map_err(explain_size)?;
+        if self.is_trial {
+            let needed = self
+                .repo
+                .needed_of(&prepared.lacking, (self.before, self.tested))?;
+            refuse_trial_without(&needed, failure.as_ref())?;
+        }
         if self.before == Some(run.commit) || self.may_be_incomplete {
             return Ok(prepared);
         }
@@ -125,6 +145,19 @@ impl CheckFiles {
         }
         note_on_lacking(&self.repo, lacking, self.tested)
     }
+}
+
+/// Fails if files are missing, because the tester would then run no change at all.
+fn refuse_trial_without(needed: &Lacking, failure: Option<&NotFetched>) -> Result<()> {
+    if needed.is_empty() {
+        return Ok(());
+    }
+    let message = format!("A tester cannot fetch {needed}, and then tests no change.");
+    let refusal = Error::new(Code::NoCommand, message);
+    Err(match failure {
+        Some(failure) => FilesNotFetched::explain(refusal, needed.clone(), failure),
+        None => refusal,
+    })
 }
 
 /// Returns the present value of a ref. `None` if this clone does not have that.

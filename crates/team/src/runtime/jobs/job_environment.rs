@@ -7,6 +7,9 @@ use git_quorum_repository::confine::CACHES;
 
 use super::command::shell_command;
 
+const PREFIX_START: &str = "/usr/bin/env";
+const PREFIX_END: &str = "--";
+
 /// What a command gets of the user's tools, beside the caches that every command gets.
 #[derive(Debug, Clone, Default)]
 pub struct JobEnvironment {
@@ -22,7 +25,7 @@ impl JobEnvironment {
     /// They start a script, because the home and the temporary directory of a job do not exist yet.
     /// Every user can read arguments, so these hold no secret.
     pub fn prefix(&self, environment: &[(OsString, OsString)]) -> Vec<OsString> {
-        let mut words = vec!["/usr/bin/env".into()];
+        let mut words = vec![PREFIX_START.into()];
         for (name, value) in &self.variables {
             if environment.iter().all(|(known, _)| known != name.as_str()) {
                 words.push(format!("{name}={value}").into());
@@ -38,8 +41,17 @@ impl JobEnvironment {
         for (path, text) in &self.home {
             words.extend([path.into(), text.into()]);
         }
-        words.push("--".into());
+        words.push(PREFIX_END.into());
         words
+    }
+}
+
+/// Splits a command into its [`JobEnvironment::prefix`], which may be empty, and its own words.
+pub(super) fn split_prefix(words: &[OsString]) -> (&[OsString], &[OsString]) {
+    let has_prefix = words.first().is_some_and(|word| word == PREFIX_START);
+    match words.iter().position(|word| word == PREFIX_END) {
+        Some(end) if has_prefix => words.split_at(end + 1),
+        _ => (&[], words),
     }
 }
 

@@ -184,11 +184,10 @@ impl Launcher {
         if matches!(launch.purpose, Purpose::Charter(_)) && !launch.is_approved {
             closed_ports = ports_to_close(&self.options.environment)?;
         }
+        let mut request = self.options.direct_request(&launch.checkout.repo, words)?;
         let directory = self.take_directory(launch)?;
-        let mut request = self.options.plain_request(words);
         let cache = ("XDG_CACHE_HOME".into(), directory.files.cache().into());
         request.environment.insert(0, cache);
-        self.protector.hide_in_path(&mut request.environment);
         let mut command = CheckCommand {
             directory: Some(directory),
             limitation: Some(FailedInConfinement::HiddenFiles),

@@ -1,7 +1,7 @@
 //! What keeps proposed code away from the keys (`ledger-spec/steps.md`, "Running proposed code").
 
 use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::OnceLock;
 
 use git_quorum_repository::confine::Confinement;
@@ -95,19 +95,6 @@ impl Protector {
                 Err(Error::new(Code::NoCommand, message).hint(hint))
             }
             Err(why) => Ok(Protection::Unavailable(why.clone())),
-        }
-    }
-
-    /// Takes the directories that a confined command cannot reach out of its `PATH`. Python, for one,
-    /// fails if it finds a virtual environment there that it cannot read.
-    pub(super) fn hide_in_path(&self, environment: &mut [(OsString, OsString)]) {
-        let secrets = &self.surroundings.secrets;
-        for (_, value) in environment.iter_mut().filter(|(name, _)| name == "PATH") {
-            if let Some(text) = value.to_str() {
-                let mut directories = Vec::from_iter(text.split(':'));
-                directories.retain(|it| !secrets.iter().any(|top| Path::new(it).starts_with(top)));
-                *value = directories.join(":").into();
-            }
         }
     }
 
