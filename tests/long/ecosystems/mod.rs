@@ -4,6 +4,7 @@
 //! and takes one run for each edit, where a refusal takes two.
 
 mod real_tools;
+mod tool_catalog;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -12,6 +13,7 @@ use std::path::Path;
 use serde::Deserialize;
 use testutils::fixtures::solo::{PANEL, Solo};
 use testutils::needs::present;
+use testutils::world::Seat;
 
 /// The variables of the machine that toolchains and downloads need.
 const INHERITED: [&str; 8] = [
@@ -50,26 +52,25 @@ fn catalog() -> Catalog {
     toml::from_str(&fs::read_to_string("tests/long/ecosystems/projects.toml").unwrap()).unwrap()
 }
 
-/// Returns a clone whose owner has all tools.
-fn clone_with_tools() -> Solo {
+/// Returns the seat in a shell that has all tools.
+fn with_tools(seat: &Seat) -> Seat {
     let tools = std::env::var("GIT_QUORUM_ECOSYSTEMS").ok();
     let tools = present(
         tools,
         "the tools of .ci/ecosystems in GIT_QUORUM_ECOSYSTEMS",
     );
-    let mut solo = Solo::unstarted();
     let path = format!(
         "{tools}/bin:{tools}/gradle/bin:{}",
-        solo.world.path_with_program()
+        seat.world.path_with_program()
     );
     let rustup = format!("{}/.rustup", std::env::var("HOME").unwrap());
-    solo.app = solo.app.with("PATH", &path).with("RUSTUP_HOME", &rustup);
+    let mut equipped = seat.with("PATH", &path).with("RUSTUP_HOME", &rustup);
     for name in INHERITED {
         if let Ok(value) = std::env::var(name) {
-            solo.app = solo.app.with(name, &value);
+            equipped = equipped.with(name, &value);
         }
     }
-    solo
+    equipped
 }
 
 /// Commits a project on `main`, with the script `check.sh`.
@@ -114,7 +115,8 @@ fn take_logs(directory: &Path) -> String {
 fn sees_each_edit(name: &str) {
     let catalog = catalog();
     let project = &catalog.projects[name];
-    let solo = clone_with_tools();
+    let mut solo = Solo::unstarted();
+    solo.app = with_tools(&solo.app);
     commit(
         &solo,
         project,

@@ -63,8 +63,16 @@ const LOCATIONS: &[&str] = &[
     "REQUESTS_CA_BUNDLE",
 ];
 
-/// The parent of a `bin` with one of these is an installation: a venv, conda or Go.
-const INSTALLATION_MARKS: &[&str] = &["pyvenv.cfg", "conda-meta", "pkg/tool"];
+/// The parent of a `bin` with one of these is an installation: a venv, conda, or the archive of Go,
+/// Maven, a JDK or CMake. No mark may occur in `~/.local`.
+const INSTALLATION_MARKS: &[&str] = &[
+    "pyvenv.cfg",
+    "conda-meta",
+    "pkg/tool",
+    "bin/m2.conf",
+    "lib/jvm.cfg",
+    "doc/cmake",
+];
 
 /// What programs need beside any other `bin`. Never its parent: `~/.local` holds keys.
 const BESIDE_BIN: &[&str] = &["lib", "lib64", "libexec", "include"];
@@ -210,6 +218,21 @@ impl Readable<'_> {
         }
         for name in BESIDE_BIN {
             self.add_whole(&parent.join(name));
+        }
+        self.add_global_packages(parent);
+    }
+
+    /// Adds the packages that the scripts in `$PNPM_HOME/bin` start, such as pnpm itself.
+    ///
+    /// The rest of the store stays hidden, because it has the private packages of other projects.
+    fn add_global_packages(&mut self, home: &Path) {
+        // Each version of the layout has a directory in both places. Other tools have none.
+        let versions = fs::read_dir(home.join("global")).into_iter().flatten();
+        for version in versions.flatten() {
+            let packages = home.join("store").join(version.file_name()).join("links");
+            if self.add_whole(&packages) {
+                self.add_whole(&version.path());
+            }
         }
     }
 

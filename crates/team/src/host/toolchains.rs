@@ -19,11 +19,13 @@ use git_quorum_repository::repo::{Ending, IsolatedCommand};
 use super::Host;
 
 /// The variables that move a directory out of the home.
-const MOVED: [(&str, &str); 9] = [
+const MOVED: [(&str, &str); 11] = [
     ("NPM_CONFIG_USERCONFIG", ".npmrc"),
     ("npm_config_userconfig", ".npmrc"),
     ("PIP_CONFIG_FILE", ".config/pip/pip.conf"),
     ("UV_CONFIG_FILE", ".config/uv/uv.toml"),
+    ("PNPM_CONFIG_HOME", ".config/pnpm"),
+    (MISE_CONFIG_DIR, ".config/mise"),
     ("RUSTUP_HOME", ".rustup"),
     ("XDG_CONFIG_HOME", ".config"),
     ("XDG_DATA_HOME", ".local/share"),

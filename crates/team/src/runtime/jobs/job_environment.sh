@@ -70,6 +70,10 @@ while [ "$1" != -- ]; do
     printf %s "$2" >"$HOME/$1"
     # tox passes this variable on to pip, but not HOME.
     case $1 in */pip.conf) : "${PIP_CONFIG_FILE:=$HOME/$1}" ;; esac
+    # The variable that was set above would hide the flags of `go env -w`, such as her build tags.
+    case $1:$GOFLAGS in
+        */go/env:-modcacherw) GOFLAGS="$GOFLAGS $(sed -n 's/^GOFLAGS=//p' "$HOME/$1")" ;;
+    esac
     shift 2
 done
 shift

@@ -1,6 +1,8 @@
 //! One test for each project of `projects.toml`. Only `.ci/full` runs them. Most download one
 //! small package.
 
+mod settings;
+
 use super::sees_each_edit;
 
 #[test]
