@@ -550,15 +550,17 @@ impl<'a> CloneNode<'a> {
     /// Lets the checker act for the member. Does nothing without one of them.
     fn with_checker(
         &mut self,
-        act: impl FnOnce(&mut Checker, &mut Writer, i64) -> Result<Option<CheckNews>>,
+        act: impl FnOnce(&mut Checker, &mut Writer, i64) -> Result<Vec<CheckNews>>,
     ) -> Result<Vec<Event>> {
         let now = self.context.clock.now();
         let writer = self.participant.as_mut().and_then(Participant::writer);
         let (Some(checker), Some(writer)) = (&mut self.plan.checker, writer) else {
             return Ok(Vec::new());
         };
-        let event = act(checker, writer, now)?.map(|it| Event::of_check(writer.session(), it));
-        Ok(Vec::from_iter(event))
+        let all_news = act(checker, writer, now)?.into_iter();
+        Ok(all_news
+            .map(|news| Event::of_check(writer.session(), news))
+            .collect())
     }
 }
 

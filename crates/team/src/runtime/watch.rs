@@ -391,6 +391,6 @@ fn report_of(step: &AfterTick<'_, '_>) -> WatchReport {
         failure,
         lacks_agent: matches!(code, Some(Code::Agent | Code::Passphrase)),
         is_denied: code == Some(Code::AccessDenied),
-        run: checker.and_then(Checker::running),
+        runs: checker.map(Checker::running).unwrap_or_default(),
     }
 }

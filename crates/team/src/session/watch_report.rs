@@ -25,7 +25,8 @@ pub(crate) struct WatchReport {
     /// Whether the remote denies access, which another ssh-agent may cure too.
     #[serde(default)]
     pub is_denied: bool,
-    pub run: Option<RunningCheck>,
+    #[serde(default)]
+    pub runs: Vec<RunningCheck>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -106,7 +107,7 @@ impl WatchReport {
                  agent since the watcher started, start it again: git quorum team watch --background"
             ));
         }
-        if let Some(run) = self.run {
+        for run in self.runs {
             sentences.push(format!(
                 "{member} has been running the check {} on {} since {}.",
                 run.name,

@@ -1,4 +1,4 @@
-//! Runs the checks that are due from a member, one at a time, and reports them.
+//! Runs the checks that are due from a member, and reports them.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,6 +18,7 @@ use git_quorum_repository::repo::Obstacle;
 use super::check_run::{CheckRun, Tested};
 use super::ci::{CiTester, ConnectCi, RunResult};
 use super::closed_ports::waits_for_approvals;
+use super::company::Checks;
 use super::deletions::{due_on_deletions, nothing_to_test};
 use super::early_runs::{EarlyRuns, RenewalTurns, awaited_runs};
 use super::files::CheckFiles;
@@ -36,7 +37,7 @@ use crate::changes::checks::unusual_passes::changes_setup_after_failure;
 use crate::changes::landing::renew::renew_first;
 use crate::changes::reviewing::check::check;
 use crate::changes::versions::open::can_go_on;
-use crate::changes::versions::stacks::is_tested_as_it_is;
+use crate::changes::versions::stacks::{is_below, is_tested_as_it_is};
 use crate::error::{Error, Result};
 use crate::session::Session;
 use crate::session::test_settings::has_approvals_of_quorum;
@@ -67,12 +68,16 @@ pub(crate) enum CheckStage {
     GivenUp,
 }
 
-/// Runs due checks beside a member's loop. Dropping the checker ends its command.
+/// Runs due checks beside a member's loop. Dropping the checker ends its commands.
 pub struct Checker {
     launcher: Launcher,
     neighbours: Option<Neighbours>,
     ci: CiTester,
-    run: Option<Run>,
+    /// The oldest first.
+    runs: Vec<Run>,
+    /// How many of them there may be.
+    jobs: usize,
+    company: Arc<Checks>,
     /// Whether a check is due that this member may run later.
     is_waiting: bool,
     /// The checks that ended without a result.
@@ -118,7 +123,9 @@ impl Checker {
             launcher,
             neighbours: None,
             ci: CiTester::default(),
-            run: None,
+            runs: Vec::new(),
+            jobs: 1,
+            company: Arc::default(),
             is_waiting: false,
             given_up: BTreeMap::new(),
             postponed: BTreeMap::new(),
@@ -126,6 +133,12 @@ impl Checker {
             renewal_turns: RenewalTurns::default(),
             unconfirmed: Vec::new(),
         }
+    }
+
+    /// Lets so many checks run at once.
+    pub fn with_jobs(mut self, jobs: usize) -> Self {
+        self.jobs = jobs;
+        self
     }
 
     /// Lets the member perform the checks that name the forge's CI. Otherwise they have no result.
@@ -140,14 +153,35 @@ impl Checker {
         self
     }
 
-    /// Returns the check that was started and is not reported yet.
-    pub(crate) fn running(&self) -> Option<RunningCheck> {
-        self.run.as_ref().map(|run| run.shown.clone())
+    /// Returns the checks that were started and are not reported yet.
+    pub(crate) fn running(&self) -> Vec<RunningCheck> {
+        self.runs.iter().map(|run| run.shown.clone()).collect()
     }
 
     /// Whether a check was started and is not reported yet.
     pub(crate) fn is_busy(&self) -> bool {
-        self.run.is_some()
+        !self.runs.is_empty()
+    }
+
+    fn has_room(&self) -> bool {
+        self.runs.len() < self.jobs
+    }
+
+    /// Returns the approved proposal that is being tested.
+    fn landing(&self, tally: &Tally) -> Option<EntryId> {
+        let mut proposals = self.runs.iter().map(|run| run.attempt.id.proposal);
+        proposals.find(|proposal| is_approved(tally, *proposal))
+    }
+
+    /// Returns the index of the run that would make room for an approved proposal: the newest one, but a
+    /// failed one last. `None` while there is room.
+    fn displaceable(&self) -> Option<usize> {
+        if self.has_room() {
+            return None;
+        }
+        let newest_first = self.runs.iter().enumerate().rev();
+        let (index, _) = newest_first.min_by_key(|(_, run)| run.attempt.has_failed)?;
+        Some(index)
     }
 
     /// Whether a check runs, or can become due although no entry arrives.
@@ -157,66 +191,69 @@ impl Checker {
 
     /// Whether a command has ended, and its result is not reported yet.
     pub(crate) fn has_ended(&mut self) -> bool {
-        self.run
-            .as_mut()
-            .is_some_and(|run| run.job.wait(Duration::ZERO).is_some())
+        let mut runs = self.runs.iter_mut();
+        runs.any(|run| run.job.wait(Duration::ZERO).is_some())
     }
 
-    /// Reports the check that has ended, and ends one that cannot matter any more or must give way.
-    pub(crate) fn collect(&mut self, writer: &mut Writer, now: i64) -> Result<Option<CheckNews>> {
-        let tally = &writer.session().loaded.tally;
-        if let Some(run) = &mut self.run {
+    /// Reports the checks that have ended, and ends those that cannot matter any more or must give way.
+    pub(crate) fn collect(&mut self, writer: &mut Writer, now: i64) -> Result<Vec<CheckNews>> {
+        let mut news = Vec::new();
+        let mut index = 0;
+        while index < self.runs.len() {
+            let mut run = self.runs.remove(index);
             run.attempt.has_failed = run.has_failed.load(Ordering::Relaxed);
-        }
-        let Some(mut run) = self.run.take().filter(|run| run.attempt.is_wanted(tally)) else {
-            return Ok(None);
-        };
-        let took = run.job.started.elapsed();
-        let signed = match run.job.wait(Duration::ZERO) {
-            Some(Ok(result)) => sign(writer, &run.attempt, result, took).map(Some),
-            Some(Err(error)) => {
-                return self
-                    .give_up(writer, &run.attempt.check(), error, now)
-                    .map(Some);
+            if !run.attempt.is_wanted(&writer.session().loaded.tally) {
+                continue;
             }
-            None => give_way(writer, &run.attempt, now),
-        };
-        match signed {
-            Ok(Some(news)) => Ok(Some(news)),
-            Err(error) if !may_sign_later(&error) => self
-                .give_up(writer, &run.attempt.check(), &error, now)
-                .map(Some),
-            unfinished => {
-                self.run = Some(run);
-                unfinished
+            let took = run.job.started.elapsed();
+            let signed = match run.job.wait(Duration::ZERO) {
+                Some(Ok(result)) => sign(writer, &run.attempt, result, took).map(Some),
+                Some(Err(error)) => {
+                    news.push(self.give_up(writer, &run.attempt.check(), error, now)?);
+                    continue;
+                }
+                None => give_way(writer, &run.attempt, now),
+            };
+            match signed {
+                Ok(Some(ended)) => news.push(ended),
+                Err(error) if !may_sign_later(&error) => {
+                    news.push(self.give_up(writer, &run.attempt.check(), &error, now)?);
+                }
+                unfinished => {
+                    self.runs.insert(index, run);
+                    index += 1;
+                    unfinished?;
+                }
             }
         }
+        Ok(news)
     }
 
-    /// Starts the check that is due from the member. Starts none in the `awaited` slots: a batch or
+    /// Starts the checks that are due from the member. Starts none in the `awaited` slots: a batch or
     /// a renewal of older changes is about to come there.
     pub(crate) fn start(
         &mut self,
         writer: &mut Writer,
         awaited: &BTreeSet<Slot>,
         now: i64,
-    ) -> Result<Option<CheckNews>> {
-        let mut news = self.report_on_deletion(writer, now)?;
-        if news.is_none()
+    ) -> Result<Vec<CheckNews>> {
+        let mut news = Vec::from_iter(self.report_on_deletion(writer, now)?);
+        while news.len() < self.jobs
             && let Some(check) = self.next_check(writer, awaited, now)?
         {
-            if let Some(displaced) = self.run.take()
-                && displaced.attempt.has_failed
-            {
-                self.unconfirmed.push(displaced.attempt);
+            if let Some(index) = self.displaceable() {
+                let displaced = self.runs.remove(index);
+                if displaced.attempt.has_failed {
+                    self.unconfirmed.push(displaced.attempt);
+                }
             }
-            news = Some(match self.launch(writer, &check, now) {
+            news.push(match self.launch(writer, &check, now) {
                 Ok(started) => started,
                 Err(error) => self.give_up(writer, &check, &error, now)?,
             });
         }
-        let running = self.run.as_ref().map(|run| run.attempt.id.proposal);
-        self.ci.clean_up(writer, running, now);
+        let landing = self.landing(&writer.session().loaded.tally);
+        self.ci.clean_up(writer, landing, now);
         let given_up = GivenUp {
             without_result: self.given_up.keys().cloned().collect(),
             declined: self.early_runs(writer, now)?.declined,
@@ -228,7 +265,8 @@ impl Checker {
     /// Returns the check to start, and renews its change if that is needed. `None` if none is due.
     ///
     /// An approved proposal comes first, because it is about to land. A failure that lacks only its
-    /// confirmation is next. A change without any result comes before one that is tested again.
+    /// confirmation is next. A change without any result comes before one that is tested again, and
+    /// before those that are stacked on it.
     fn next_check(
         &mut self,
         writer: &mut Writer,
@@ -237,7 +275,7 @@ impl Checker {
     ) -> Result<Option<CheckOf>> {
         let due = self.choose(writer, awaited, now)?;
         let tally = &writer.session().loaded.tally;
-        if self.is_busy() || due.as_ref().is_some_and(|due| is_approved(tally, due.0)) {
+        if !self.has_room() || due.as_ref().is_some_and(|due| is_approved(tally, due.0)) {
             return Ok(due);
         }
         self.unconfirmed.retain(|attempt| attempt.is_wanted(tally));
@@ -248,7 +286,11 @@ impl Checker {
             }
         }
         let untested = awaited_runs(writer.session(), writer.member());
-        if due.as_ref().is_some_and(|due| untested.contains(due)) {
+        let is_first = due.as_ref().is_some_and(|due| {
+            untested.contains(due) && !untested.iter().any(|lower| is_below(tally, lower.0, due.0))
+        });
+        // The landing would take the slot from a renewal before its run ends.
+        if is_first || self.landing(tally).is_some() {
             return Ok(due);
         }
         if self.renew_for_test(writer, awaited, now)? {
@@ -337,7 +379,7 @@ impl Checker {
             }
             _ => None,
         };
-        self.run = Some(Run {
+        self.runs.push(Run {
             shown: RunningCheck {
                 change: session.change_id(proposal),
                 name: name.clone(),
@@ -377,6 +419,7 @@ impl Checker {
             Candidate::of(tally, id)
         });
         let mut run = CheckRun::new(name, command, files, tested, &Logs::of(&session.repo))?;
+        run.company = self.company.clone();
         run.has_failed.store(attempt.has_failed, Ordering::Relaxed);
         Ok(Started {
             text: describe_run(name, run.log.path()),
@@ -477,15 +520,13 @@ impl Checker {
         });
         self.postponed.retain(|id, _| can_go_on(tally, *id));
         self.bound.retain(|id| is_tested_as_it_is(tally, *id));
-        let running = self.run.as_ref().map(|run| run.attempt.clone());
         // Most ticks come during such a run. They need neither the settings nor the file of turns.
-        if running
-            .as_ref()
-            .is_some_and(|it| is_approved(tally, it.id.proposal))
-        {
+        if !self.has_room() && self.landing(tally).is_some() {
             self.is_waiting = false;
             return Ok(None);
         }
+        let displaceable = self.displaceable().and_then(|index| self.runs.get(index));
+        let running = displaceable.map(|run| run.attempt.clone());
         let mut machine = Machine::of(self, session, now)?;
         Turns::edit(&turns_file(writer)?, |turns| {
             let mut schedule = Schedule::new(writer, turns, now)?;
@@ -547,6 +588,21 @@ impl Tester for Machine<'_> {
     fn is_machine_busy(&self) -> bool {
         let neighbours = self.checker.neighbours.as_ref();
         neighbours.is_some_and(|it| it.has_run(self.session.ledger()))
+    }
+
+    fn is_covered(&self, check: &CheckOf) -> bool {
+        let tally = &self.session.loaded.tally;
+        let has_rival = is_approved(tally, check.0)
+            && self
+                .checker
+                .landing(tally)
+                .is_some_and(|other| other != check.0);
+        has_rival
+            || self
+                .checker
+                .runs
+                .iter()
+                .any(|run| run.attempt.check() == *check)
     }
 
     fn is_paused(&self, check: &CheckOf) -> bool {

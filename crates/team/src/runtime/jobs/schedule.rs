@@ -79,6 +79,12 @@ pub trait Tester {
     /// Whether another member tests an approved change on this machine.
     fn is_machine_busy(&self) -> bool;
 
+    /// Whether a run that is under way makes this one needless: it is the same, or both are of approved
+    /// proposals, of which only one can land.
+    fn is_covered(&self, _check: &CheckOf) -> bool {
+        false
+    }
+
     /// Whether a check has just had no result here.
     fn is_paused(&self, check: &CheckOf) -> bool;
 
@@ -113,7 +119,8 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
     /// slots, because a batch or a renewal of older changes is about to come there.
     ///
     /// Any member can propose a command that never ends. So an approved proposal takes the place of
-    /// an unapproved one that is `running`, unless that run is confirming a failure.
+    /// an unapproved one that is `running`, unless that run is confirming a failure. `running` is `None`
+    /// while the tester has room for another run.
     pub fn next(
         &mut self,
         tester: &mut impl Tester,
@@ -216,7 +223,11 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
             self.is_waiting = true;
             let rest = self.rest(id, &retry.check);
             let check = (id, retry.check);
-            if rest.is_zero() && !tester.is_paused(&check) && tester.verify(id)? {
+            if rest.is_zero()
+                && !tester.is_paused(&check)
+                && !tester.is_covered(&check)
+                && tester.verify(id)?
+            {
                 due.push(check);
             }
         }
@@ -230,7 +241,8 @@ impl<'a, W: Merges, R: Remote<W>> Schedule<'a, W, R> {
         let is_machine_busy = tester.is_machine_busy();
         Ok(tally.next_check(&candidates, member, |id, name| {
             let rest = self.rest(id, name);
-            if !rest.is_zero() || tester.is_paused(&(id, name.clone())) {
+            let check = (id, name.clone());
+            if !rest.is_zero() || tester.is_paused(&check) || tester.is_covered(&check) {
                 return None;
             }
             // The timer runs meanwhile, so the turns count as soon as the machine is free.
