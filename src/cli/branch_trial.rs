@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use git_quorum_repository::quote;
 use git_quorum_team::Result;
-use git_quorum_team::branch_trial::{BranchTrial, FailedTrial};
+use git_quorum_team::branch_trial::{BranchTrial, FailedTrial, TrialResult};
 use git_quorum_team::logs::without_colors;
 use git_quorum_team::runtime::jobs::Launcher;
 
@@ -25,7 +25,7 @@ pub(crate) fn run(trial: &BranchTrial, launcher: &Launcher) -> Result<Option<Fai
     ));
     let shell = host(false)?;
     let (sender, pieces) = channel::<String>();
-    std::thread::scope(|scope| {
+    let result = std::thread::scope(|scope| {
         scope.spawn(move || {
             let started = Instant::now();
             let mut last_line = String::new();
@@ -47,7 +47,14 @@ pub(crate) fn run(trial: &BranchTrial, launcher: &Launcher) -> Result<Option<Fai
             // The thread ends only after this sender is dropped.
             let _ = sender.send(without_colors(&String::from_utf8_lossy(piece)));
         })
-    })
+    });
+    match result? {
+        TrialResult::Passed(passed) => {
+            passed.sentences().into_iter().for_each(note_if_possible);
+            Ok(None)
+        }
+        TrialResult::Failed(failed) => Ok(Some(failed)),
+    }
 }
 
 /// Says what has failed, with the end of the output and the likely cause. Whoever prints this marks its

@@ -131,6 +131,11 @@ pub(crate) const SETTINGS: &[Row] = &[
         "The remote to sync with. By default origin, or the only one.",
     ),
     (
+        "quorum.testsNeedService",
+        "true if the tests use a service of this machine, so that only a run after the approvals can \
+         pass. false if they use none. By default the trial and later runs decide.",
+    ),
+    (
         "quorum.skipTrial",
         "true if no command tries the checks on the protected branch.",
     ),
@@ -157,6 +162,10 @@ pub(crate) const SETTINGS: &[Row] = &[
     (
         "quorum.unconfined",
         "true if proposed code runs unconfined, as with --unconfined, so that it can read your keys. A watcher then tests only approved changes.",
+    ),
+    (
+        "quorum.read",
+        "A further path that confined tests may read. It can have several values, and --read adds one.",
     ),
     (
         "quorum.ciTokenFile",

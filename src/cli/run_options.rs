@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use git_quorum_repository::repo::Repo;
+use git_quorum_repository::repo::{Keeping, Repo};
 use git_quorum_team::detection::test_variables::test_variables;
 use git_quorum_team::detection::tool_settings::ToolSettings;
 use git_quorum_team::host::Host;
@@ -28,6 +28,30 @@ const ALWAYS_INHERITED: [&str; 9] = [
     "RUSTUP_HOME",
 ];
 
+/// The option that lets confined tests read more.
+#[derive(Debug, Default, clap::Args)]
+pub(crate) struct ReadArgs {
+    /// Let the confined tests read a file or directory outside the clone. Repeat for each. This adds to
+    /// quorum.read, so it lasts.
+    #[arg(long = "read", value_name = "PATH")]
+    readable: Vec<PathBuf>,
+}
+
+impl ReadArgs {
+    /// Adds the paths to the settings of a clone.
+    pub(crate) fn record(&self, repo: &Repo) -> Result<()> {
+        if self.readable.is_empty() {
+            return Ok(());
+        }
+        let paths = self
+            .readable
+            .iter()
+            .map(|path| std::path::absolute(path).map_err(|error| Error::file(path, error)));
+        let launcher = RunArgs::usual().launcher(&host(false)?, repo)?;
+        launcher.allow_reading(repo, &paths.collect::<Result<Vec<_>>>()?)
+    }
+}
+
 /// What a command line says about running proposed code.
 pub(crate) struct RunArgs<'a> {
     /// Each is `NAME=VALUE`, or the name of a variable of this process.
@@ -35,6 +59,7 @@ pub(crate) struct RunArgs<'a> {
     pub seconds: u64,
     pub confine: Confine,
     pub key: Option<PathBuf>,
+    pub is_warm: bool,
 }
 
 impl RunArgs<'_> {
@@ -45,6 +70,7 @@ impl RunArgs<'_> {
             seconds: TIMEOUT,
             confine: Confine::ByDefault,
             key: None,
+            is_warm: false,
         }
     }
 
@@ -74,6 +100,11 @@ impl RunArgs<'_> {
             protector: Protector::new(surroundings, self.confine),
             environment: job,
             has_secrets: !self.variables.is_empty(),
+            keeping: if self.is_warm {
+                Keeping::Everything
+            } else {
+                Keeping::Dependencies
+            },
         })
     }
 }

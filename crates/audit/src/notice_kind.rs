@@ -1,7 +1,9 @@
 //! The kinds of notices, which are the comments that tools read, and the words that begin them.
 
+use git_quorum_core::consensus::EARLY_SUCCESS;
+
 macro_rules! notice_kinds {
-    ($($kind:ident $label:literal;)*) => {
+    ($($kind:ident $label:expr;)*) => {
         /// The notice that a comment claims to be. Use it to tell notices from conversation,
         /// because a malformed or shortened notice keeps its kind.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,6 +30,7 @@ notice_kinds! {
     NeedsNoPerson "no longer needs the person: ";
     CouldNotReview "could not review: ";
     CouldNotCheck "could not check ";
+    EarlySuccess EARLY_SUCCESS;
     HoldsApproval "holds its approval: ";
     Pause "pause reviewer: ";
     Resume "resume reviewer: ";

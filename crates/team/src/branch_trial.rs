@@ -14,7 +14,8 @@ use crate::detection::cause::{Cause, Failure, Tester};
 use crate::detection::files::{Project, in_commit};
 use crate::file::replace;
 use crate::host::{Host, find_program};
-use crate::runtime::jobs::{CheckFiles, CheckRun, Launcher, Logs, Protection, Tested};
+use crate::runtime::jobs::{CheckFiles, CheckRun, Launcher, Logs, PassedTrial, Protection, Tested};
+use crate::session::test_settings::READ_KEY;
 use crate::session::usual_remote;
 use crate::{Code, Result, Session};
 
@@ -35,6 +36,12 @@ pub struct BranchTrial {
     pub commit: Oid,
     /// What the user writes before another command for the check, such as `--check`.
     pub option: String,
+}
+
+/// How a trial has ended.
+pub enum TrialResult {
+    Passed(PassedTrial),
+    Failed(FailedTrial),
 }
 
 /// A trial that has not passed.
@@ -116,24 +123,28 @@ impl BranchTrial {
         Ok(recorded == self.fingerprint(launcher)?)
     }
 
-    /// Runs the command once. Returns `None` if it passes. `shell` is what the user has, and `output`
-    /// receives what the command prints.
+    /// Runs the command as for an approved change, and then as before the approvals. `shell` is what the
+    /// user has, and `output` receives what the command prints.
     pub fn run(
         &self,
         launcher: &Launcher,
         shell: &Host,
         output: &mut dyn FnMut(&[u8]),
-    ) -> Result<Option<FailedTrial>> {
+    ) -> Result<TrialResult> {
         let repo = &self.repo;
         let checkout = Checkout::new(repo, &self.branch, (None, self.commit));
-        let command = launcher.on_landed(checkout, &self.check, &self.line)?;
+        let mut command = launcher.on_landed(checkout, &self.check, &self.line)?;
+        if !launcher.runs_unapproved(&launcher.protector.protection(repo)?) {
+            command.services = None;
+        }
         let is_confined = command.is_confined();
         let files = CheckFiles::of_trial(repo, self.commit, usual_remote(repo)?.as_deref());
         let mut run = CheckRun::new(&self.check, command, files, Tested::Once, &Logs::of(repo))?;
+        run.is_trial = true;
         let (ending, has_started) = match run.run(&AtomicBool::new(false), output) {
             Ok(finished) if finished.outcome.passed => {
                 replace(&self.record()?, self.fingerprint(launcher)?.as_bytes())?;
-                return Ok(None);
+                return Ok(TrialResult::Passed(finished.trial));
             }
             Ok(finished) => {
                 let text = finished.outcome.text;
@@ -146,7 +157,7 @@ impl BranchTrial {
         replace(&self.record()?, b"")?;
         let whole = format!("{ending}\n{}", run.log.masked_log().as_str());
         let cause = self.find_cause(launcher, shell, is_confined, &whole)?;
-        Ok(Some(FailedTrial {
+        Ok(TrialResult::Failed(FailedTrial {
             cannot_run: !has_started || cause.is_some(),
             output: match run.log.end() {
                 Some(end) => format!("{ending}\n{end}"),
@@ -190,13 +201,17 @@ impl BranchTrial {
     /// Returns the digest of all that could change the result, apart from the files.
     fn fingerprint(&self, launcher: &Launcher) -> Result<String> {
         let protection = match launcher.protector.protection(&self.repo)? {
-            Protection::Confined(_) => "confined".to_owned(),
+            Protection::Confined(_) => "confined, with open and closed ports".to_owned(),
             Protection::Runner(line) => line,
             Protection::Waived | Protection::Unavailable(_) => String::new(),
         };
         let mut variables = launcher.options.environment.clone();
         variables.retain(|(name, _)| name != "TERM");
-        let described = format!("{:?} {protection:?} {variables:?}", self.line);
+        let readable = self.repo.config_all(READ_KEY)?;
+        let described = format!(
+            "{:?} {protection:?} {variables:?} {readable:?} {:?}",
+            self.line, launcher.keeping
+        );
         Ok(Digest::of(described.as_bytes()).to_string())
     }
 }

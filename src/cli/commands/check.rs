@@ -17,6 +17,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::Lacking;
 use git_quorum_repository::wording::with_commas;
 use git_quorum_team::changes::checks::by_hand::{is_waiver, mark_if_by_hand, replaces_command};
+use git_quorum_team::changes::checks::early_success::{RUNS_AGAIN, announce_early_success};
 use git_quorum_team::changes::checks::no_result::announce_no_result;
 use git_quorum_team::changes::checks::unusual_passes::changes_setup_after_failure;
 use git_quorum_team::changes::landing::renew::renew_for_check;
@@ -68,8 +69,9 @@ use crate::cli::{CommandResult, forge_ci, texts};
 /// It gets an empty home, and neither the key nor the ssh-agent.
 ///
 /// The charter's command runs as under your watcher: with its time limit, and once the change is
-/// approved also with its --env and the services of this machine. If the author has commented on your
-/// failure, the command runs on the version that has failed.
+/// approved also with its --env and the services of this machine. An earlier success that may have
+/// lacked those is signed as a notice, and is no pass. If the author has commented on your failure,
+/// the command runs on the version that has failed.
 ///
 /// If the charter names workflows of the forge in place of a command, this pushes the approved
 /// commit to a new branch below quorum-ci/, waits for them, and deletes the branch.
@@ -159,6 +161,13 @@ pub(crate) const EXAMPLES: Examples = &[
 
 pub(crate) const DATA: Data = Data::of::<ProposalAnswer>();
 
+/// What a run has led to.
+#[derive(PartialEq, Eq)]
+enum ToSign {
+    Report,
+    EarlySuccess,
+}
+
 pub(crate) fn run(args: CheckArgs) -> CommandResult {
     let text = text_input(args.text.clone(), args.file.as_deref())?;
     let context = shell::context();
@@ -244,14 +253,15 @@ pub(crate) fn run(args: CheckArgs) -> CommandResult {
     drop(writer);
     let session = shell::open_session(&context)?;
     let ran = if let Some(ci_run) = ci_run {
-        wait_for_ci(&args, ci_run, &mut report)
+        wait_for_ci(&args, ci_run, &mut report).map(|()| ToSign::Report)
     } else {
         let purpose = match args.command.as_slice() {
             [] => Purpose::Charter(&name),
             words => Purpose::Own(&name, words),
         };
         let launcher = launcher(&args, &session, &member, report.proposal)?;
-        let command = launcher.command(&session, report.proposal, purpose)?;
+        let mut command = launcher.command(&session, report.proposal, purpose)?;
+        command.lacks_variables = withholds_variables(&args, &session, &member, report.proposal);
         let setup = evidence_of_run(&args, &command);
         let tally = &session.loaded.tally;
         if changes_setup_after_failure(tally, report.proposal, &name, &member, &setup) {
@@ -269,16 +279,26 @@ pub(crate) fn run(args: CheckArgs) -> CommandResult {
         let run = CheckRun::new(&name, command, files, tested, &Logs::of(&session.repo))?;
         run_command(&args, &session, run, &mut report)
     };
-    if let Err(error) = ran {
-        if args.command.is_empty() && matches!(error.code, Code::CommandFailed | Code::NoCommand) {
-            let mut writer = Writer::open(session, &context, &options)?;
-            announce_no_result(&mut writer, report.proposal, &name, &error)?;
+    let to_sign = match ran {
+        Ok(to_sign) => to_sign,
+        Err(error) => {
+            if args.command.is_empty()
+                && matches!(error.code, Code::CommandFailed | Code::NoCommand)
+            {
+                let mut writer = Writer::open(session, &context, &options)?;
+                announce_no_result(&mut writer, report.proposal, &name, &error)?;
+            }
+            return Err(error.into());
         }
-        return Err(error.into());
-    }
+    };
     let passed = report.passed;
     // Fetches again: the author may have withdrawn the proposal while the command ran.
     let mut writer = Writer::open(session, &context, &options)?;
+    if to_sign == ToSign::EarlySuccess {
+        announce_early_success(&mut writer, report.proposal, &name, &report.text)?;
+        let answer = ProposalAnswer::of(&writer, report.proposal)?.notes(renewal);
+        return reply(answer, |view| text_of_early_success(view, &name), never);
+    }
     let mut answer = check(&mut writer, CheckRequest { report, anyway })?.notes(renewal);
     if is_ci && let Err(error) = ScratchBranches::default().delete_unused(&writer, None) {
         note_if_possible(format!("A branch for CI may be left. {}", error.message));
@@ -336,14 +356,8 @@ fn check_person_changes_setup(name: &MemberName) -> Result<(), Error> {
 fn evidence_of_run(args: &CheckArgs, command: &CheckCommand) -> Vec<String> {
     let mut lines = command.evidence.clone();
     if args.command.is_empty() && !args.environment.is_empty() {
-        let typed = args.environment.iter().map(|it| it.to_string_lossy());
-        let names = typed.map(|it| {
-            it.split('=')
-                .next()
-                .unwrap_or_default()
-                .escape_default()
-                .to_string()
-        });
+        let typed = args.environment.iter().map(|text| text.to_string_lossy());
+        let names = typed.map(|text| name_of_variable(&text).escape_default().to_string());
         let mut line = EvidenceLine::Variables(&with_commas(names)).text();
         line.truncate(limits::EVIDENCE_BYTES);
         lines.push(line);
@@ -394,10 +408,12 @@ fn launcher(
 ) -> Result<Launcher, Error> {
     let mut environment = Vec::new();
     let mut timeout = TIMEOUT;
+    let mut is_warm = false;
     if args.command.is_empty()
         && let Some(watcher) = WatcherTests::read(&session.repo, member)
     {
         timeout = watcher.timeout;
+        is_warm = watcher.is_warm;
         // The values may be secrets.
         if is_approved(&session.loaded.tally, proposal) {
             environment.extend(watcher.environment.into_iter().map(OsString::from));
@@ -410,8 +426,35 @@ fn launcher(
         seconds: args.timeout.unwrap_or(timeout),
         confine: args.confine.choice(),
         key: WriteOptions::from(args.write.clone()).key,
+        is_warm,
     };
     run.launcher(&host(false)?, &session.repo)
+}
+
+/// Returns whether the charter's command runs without a variable that the member's watcher gives it.
+fn withholds_variables(
+    args: &CheckArgs,
+    session: &Session,
+    member: &MemberName,
+    proposal: EntryId,
+) -> bool {
+    if !args.command.is_empty() || is_approved(&session.loaded.tally, proposal) {
+        return false;
+    }
+    let Some(watcher) = WatcherTests::read(&session.repo, member) else {
+        return false;
+    };
+    let typed = Vec::from_iter(args.environment.iter().map(|text| text.to_string_lossy()));
+    watcher.environment.iter().any(|given| {
+        typed
+            .iter()
+            .all(|text| name_of_variable(text) != name_of_variable(given))
+    })
+}
+
+/// Returns the name in an argument of `--env`.
+fn name_of_variable(argument: &str) -> &str {
+    argument.split_once('=').map_or(argument, |(name, _)| name)
 }
 
 /// What a failed check means for the proposal.
@@ -433,7 +476,7 @@ fn run_command(
     session: &Session,
     mut run: CheckRun,
     report: &mut CheckReport,
-) -> Result<(), Error> {
+) -> Result<ToSign, Error> {
     let is_of_charter = args.command.is_empty();
     let mut lacking = None;
     if args.incomplete {
@@ -474,7 +517,11 @@ fn run_command(
     if let Some(path) = Logs::of(&session.repo).failure(outcome.log) {
         note_if_possible(format!("The log of the failure is {}", quote::path(path)));
     }
-    Ok(())
+    Ok(if outcome.is_early_success {
+        ToSign::EarlySuccess
+    } else {
+        ToSign::Report
+    })
 }
 
 /// Says what a run will lack, and returns that sentence for the report.
@@ -508,6 +555,14 @@ fn text_of(answer: &ProposalAnswer, name: &MemberName, passed: bool) -> Text {
     if let Some(ConditionReport { by, needed, .. }) = condition_of(answer, name) {
         text.push_str(&format!("; passes: {} of {needed} needed", by.len()));
     }
+    text
+}
+
+fn text_of_early_success(answer: &ProposalAnswer, name: &MemberName) -> Text {
+    let mut text = texts::proposal::lines(&answer.proposal);
+    text.push_str(&format!(
+        "\nsigned: {name} succeeded early, which is no pass. {RUNS_AGAIN}"
+    ));
     text
 }
 

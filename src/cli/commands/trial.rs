@@ -95,6 +95,7 @@ impl TrialArgs {
     ) -> Result<Trial, Error> {
         let shell = host(false)?;
         let run = RunArgs {
+            is_warm: false,
             variables: &[],
             seconds: self.timeout,
             confine: self.confine.choice(),

@@ -365,6 +365,10 @@ pub(crate) fn condition_words(condition: &ConditionReport) -> String {
         .map_or(String::new(), |name| format!(" {name}"));
     let state = match (condition.satisfied, condition.missing.is_empty()) {
         (true, _) => format!("satisfied by {}", with_commas(&condition.by)),
+        (false, _) if condition.awaits_approvals => format!(
+            "succeeded early for {}, and runs again after the approvals",
+            with_commas(&condition.succeeded_early)
+        ),
         (false, false) => format!(
             "not yet satisfied, possible from {}",
             with_commas(&condition.missing)

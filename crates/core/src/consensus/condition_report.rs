@@ -25,6 +25,13 @@ pub struct ConditionReport {
     pub taken_back: BTreeSet<MemberName>,
     /// Whether the condition is satisfied.
     pub satisfied: bool,
+    /// The holders of a check whose run has succeeded early. That is no pass, so they run it again
+    /// after the approvals.
+    #[serde(skip)]
+    pub succeeded_early: BTreeSet<MemberName>,
+    /// Whether the check would be satisfied if those runs were passes. It then holds no later step back.
+    #[serde(skip)]
+    pub awaits_approvals: bool,
 }
 
 impl Conditions<'_> {
@@ -79,6 +86,8 @@ impl Conditions<'_> {
             taken_back: &owned(self.ever_given().approvers(None)) - &by,
             satisfied: threshold.is_met_by(&by) || !self.overrides(None).is_empty(),
             by,
+            succeeded_early: BTreeSet::new(),
+            awaits_approvals: false,
         }
     }
 
@@ -103,6 +112,8 @@ impl Conditions<'_> {
             taken_back: &names(&self.ever_given().satisfying(touched, None)) - &by,
             satisfied: domains.len() >= touched.condition.count,
             by,
+            succeeded_early: BTreeSet::new(),
+            awaits_approvals: false,
         }
     }
 

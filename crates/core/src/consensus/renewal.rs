@@ -157,6 +157,14 @@ impl Tally {
         conditions.is_some_and(|conditions| conditions.that_stand().are_approvals_met())
     }
 
+    /// Returns whether a proposal and each undecided change below it are [reviewed](Self::is_reviewed).
+    pub fn has_all_approvals(&self, id: EntryId) -> bool {
+        self.is_reviewed(id)
+            && self
+                .undecided_below(id)
+                .all(|lower| self.is_reviewed(lower))
+    }
+
     /// Checks what a renewal needs beyond other proposals. `slot` and `root` are those of the
     /// renewal, and its base is checked.
     pub(super) fn check_renewal(

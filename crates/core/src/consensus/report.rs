@@ -289,7 +289,10 @@ impl Tally {
         let id = proposal.id;
         let approvals = conditions.approvers(None).into_iter().cloned().collect();
         let quorum = conditions.threshold().needed();
-        let conditions = conditions.reports();
+        let mut conditions = conditions.reports();
+        for condition in &mut conditions {
+            self.add_early_successes(electorate, id, condition);
+        }
         let rounds = self.round_reports(&proposal.slot, charter);
         let voters: BTreeSet<_> = electorate.voters().map(|m| m.name.clone()).collect();
         let (needs, missing) = match state {

@@ -42,7 +42,8 @@ impl DueCheck {
     }
 }
 
-/// Returns whether a step is open: each step before it is satisfied, or is not touched.
+/// Returns whether a step is open: each step before it is satisfied, has succeeded early, or is not
+/// touched.
 ///
 /// `step` names a requirement or check, and `None` means the reviews of the quorum. `conditions`
 /// are those that the change touches.
@@ -57,7 +58,7 @@ pub fn is_step_open(
     };
     conditions
         .iter()
-        .filter(|condition| !condition.satisfied)
+        .filter(|condition| !condition.satisfied && !condition.awaits_approvals)
         .filter_map(|condition| condition.name.as_ref())
         .all(|name| !before.contains(name))
 }
@@ -82,13 +83,17 @@ impl ProposalReport {
         conditions.filter(|it| it.kind == ConditionKind::Check && !it.satisfied)
     }
 
-    /// Returns the holders of a check whose last report is a failure.
+    /// Returns the holders of a check whose last report is a failure, and that have not succeeded
+    /// early since.
     pub(super) fn failed_holders(&self, check: &ConditionReport) -> BTreeSet<&MemberName> {
         let mut failed = BTreeSet::new();
         for result in self.checks.iter().filter(|result| !result.passed) {
             let member = &result.member;
             let is_holder = check.missing.contains(member) || check.taken_back.contains(member);
-            if is_holder && check.name.as_ref() == Some(&result.check) {
+            if is_holder
+                && check.name.as_ref() == Some(&result.check)
+                && !check.succeeded_early.contains(member)
+            {
                 failed.insert(member);
             }
         }
@@ -98,6 +103,7 @@ impl ProposalReport {
     fn open_steps(&self, charter: &Charter) -> impl Iterator<Item = &ConditionReport> {
         self.conditions.iter().filter(move |step| {
             !step.satisfied
+                && !step.awaits_approvals
                 && is_step_open(charter.workflow(), step.name.as_ref(), &self.conditions)
         })
     }
@@ -191,10 +197,15 @@ impl Tally {
                 && !report.is_given_up(charter, step)
             {
                 let failed = report.failed_holders(step);
-                let holders = step.missing.iter().filter(|it| !failed.contains(it));
-                let holders = holders.filter(|it| !only_waives(charter, step, it));
+                let holders = step
+                    .missing
+                    .difference(&step.succeeded_early)
+                    .filter(|holder| {
+                        !failed.contains(holder) && !only_waives(charter, step, holder)
+                    });
                 let holders = self.in_turns(charter, report.id, name, holders.cloned().collect());
-                let wanted = step.needed.saturating_sub(domains(charter, &step.by).len());
+                let succeeded = domains(charter, step.by.union(&step.succeeded_early));
+                let wanted = step.needed.saturating_sub(succeeded.len());
                 let command = charter.workflow().step(name).and_then(|it| it.run.as_ref());
                 due.push(DueCheck {
                     name: name.clone(),

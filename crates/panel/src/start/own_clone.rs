@@ -6,6 +6,7 @@ use std::path::Path;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{Damage, Repo, remove_all};
 use git_quorum_team::file::create_private_directory;
+use git_quorum_team::runtime::jobs::NEED_SERVICE_KEY;
 use git_quorum_team::session::Session;
 use git_quorum_team::{Error, Result};
 
@@ -15,7 +16,12 @@ use crate::service::panel::{Report, unlock_repositories};
 use crate::service::state::PanelHome;
 
 /// The settings that the clone of a panel takes from the user's clone.
-const COPIED: [&str; 3] = ["core.sshCommand", "lfs.url", "quorum.runner"];
+const COPIED: [&str; 4] = [
+    "core.sshCommand",
+    "lfs.url",
+    "quorum.runner",
+    NEED_SERVICE_KEY,
+];
 
 /// Clones `remote` for a panel whose clone is missing or damaged, whole or not at all. A damaged
 /// one is set aside.

@@ -19,6 +19,9 @@ pub const CONFINE_KEY: &str = "quorum.confine";
 /// The setting with which a user lets proposed code reach her keys.
 pub const UNCONFINED_KEY: &str = "quorum.unconfined";
 
+/// The setting with the further paths that confined commands may read.
+pub const READ_KEY: &str = "quorum.read";
+
 /// What keeps a watcher from testing approved code, and what its operator can do.
 pub const UNCONFINED_TESTS: &str = "This machine cannot confine tests, and fewer than a quorum approve \
     a change here. So the watcher runs no tests, which could read its key. Set quorum.runner, or trust \
@@ -53,6 +56,9 @@ pub struct WatcherTests {
     /// Whether its machine cannot confine them, and nobody has accepted that.
     #[serde(default)]
     pub is_unprotected: bool,
+    /// Whether it has `--warm`.
+    #[serde(default)]
+    pub is_warm: bool,
 }
 
 impl WatcherTests {

@@ -29,6 +29,7 @@ pub(super) fn findings(session: &Session) -> Result<Vec<Finding>> {
         let run = RunArgs {
             variables: &Vec::from_iter(given.map(OsString::from)),
             seconds: watcher.as_ref().map_or(TIMEOUT, |it| it.timeout),
+            is_warm: watcher.as_ref().is_some_and(|watcher| watcher.is_warm),
             ..RunArgs::usual()
         };
         let launcher = run.launcher(&host(false)?, &tree)?;

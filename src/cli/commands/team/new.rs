@@ -37,7 +37,7 @@ use crate::cli::commands::install;
 use crate::cli::commands::policy_args::PolicyArgs;
 use crate::cli::output::NextLine;
 use crate::cli::reply::{never, reply};
-use crate::cli::run_options::host;
+use crate::cli::run_options::{ReadArgs, host};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 
@@ -120,6 +120,8 @@ pub(crate) struct NewArgs {
     /// Do not try that command on the protected branch first.
     #[arg(long)]
     no_trial: bool,
+    #[command(flatten)]
+    read: ReadArgs,
     /// Test approved changes without confinement, so that their code can read the keys. This sets
     /// quorum.unconfined. On a machine that cannot confine, it answers the question about that.
     #[arg(long)]
@@ -393,6 +395,7 @@ fn prepare(
             .transpose()?;
         ci = Some(CiSetup::examine(repo, names, start.commit, token_file)?);
     }
+    args.read.record(repo)?;
     let readiness = match command {
         Some(_) if args.no_trial || !has_voter_here => Readiness::Untried,
         Some(line) => first_tests::try_out(repo, &start, line, &protection)?,

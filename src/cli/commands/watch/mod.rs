@@ -137,9 +137,13 @@ fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> Comma
     } else {
         host(false)?
     };
-    if options.confine.choice() == Confine::Always {
-        // A member whose directory is gone must not stop the others. Her own watcher reports that.
-        for tree in subjects.iter().filter_map(|it| it.open(repo).ok()) {
+    // A member whose directory is gone must not stop the others. Her own watcher reports that.
+    for tree in subjects
+        .iter()
+        .filter_map(|subject| subject.open(repo).ok())
+    {
+        options.read.record(&tree)?;
+        if options.confine.choice() == Confine::Always {
             options.keep_confining(&shell, &tree)?;
         }
     }

@@ -14,11 +14,14 @@ use git_quorum_team::session::watch_mark::{Mark, is_watching};
 use git_quorum_team::{Code, Result, WriteOptions};
 
 use crate::cli::confining::ConfineArgs;
-use crate::cli::run_options::{RunArgs, TIMEOUT, host};
+use crate::cli::run_options::{ReadArgs, RunArgs, TIMEOUT, host};
 use crate::cli::{Failure, forge_ci};
 
 /// The longest pause between two syncs unless an option sets it, in seconds.
 const INTERVAL: u64 = 10;
+
+/// How many checks run at once unless an option says otherwise. Many suites share a port.
+const JOBS: u8 = 1;
 
 /// Where `--help` lists the options that choose them.
 const MEMBER: &str = "Member and remote";
@@ -65,6 +68,15 @@ pub(in crate::cli::commands) struct WatchOptions {
     /// How many seconds each check may run.
     #[arg(long, value_name = "SECONDS", default_value_t = TIMEOUT)]
     check_timeout: u64,
+    #[command(flatten)]
+    pub read: ReadArgs,
+    /// How many checks each member runs at once. Raise it only if your tests share no port or database.
+    #[arg(long, value_name = "N", default_value_t = JOBS, value_parser = clap::value_parser!(u8).range(1..=64))]
+    jobs: u8,
+    /// Start each confined check with all ignored files, such as .venv or target, of a run on landed
+    /// files. Broken code can then pass, if your build tool fails to notice an edit.
+    #[arg(long)]
+    warm: bool,
     /// Do not try the checks on the protected branch first. That happens if their commands or variables
     /// are new, except with --once.
     #[arg(long)]
@@ -93,6 +105,7 @@ impl WatchOptions {
         Self {
             interval: INTERVAL,
             check_timeout: TIMEOUT,
+            jobs: JOBS,
             ..Self::default()
         }
     }
@@ -119,6 +132,7 @@ impl WatchOptions {
             seconds: self.check_timeout,
             confine: self.confine.choice(),
             key: self.key.clone(),
+            is_warm: self.warm,
         };
         run.launcher(shell, repo)
     }
@@ -146,7 +160,9 @@ impl WatchOptions {
             // A full disk must not keep the member from voting, and no protection rests on this file.
             let _ = tests.save(repo, member);
         }
-        Ok(Checker::new(launcher).reading_ci(forge_ci::connect))
+        Ok(Checker::new(launcher)
+            .with_jobs(self.jobs.into())
+            .reading_ci(forge_ci::connect))
     }
 
     /// Starts the thread for `--notify`. The command runs at the top of the working tree.
@@ -162,7 +178,7 @@ impl WatchOptions {
     }
 
     /// Returns the options that differ from their defaults, for a watcher in the background. The
-    /// clone remembers `--genesis` and `--no-land` by then.
+    /// clone remembers `--genesis`, `--no-land` and `--read` by then.
     pub(super) fn for_background(&self, command: WatchCommand) -> WatcherOptions {
         let is_plain = command == WatchCommand::Watch;
         let flags = [
@@ -170,6 +186,7 @@ impl WatchOptions {
             ("--checks", self.checks && is_plain),
             ("--confine", self.confine.choice() == Confine::Always),
             ("--unconfined", self.confine.choice() == Confine::Never),
+            ("--warm", self.warm),
             ("--agent", self.agent),
             ("--local", self.local),
         ];
@@ -184,6 +201,9 @@ impl WatchOptions {
         }
         if self.check_timeout != TIMEOUT {
             arguments.push(format!("--check-timeout={}", self.check_timeout));
+        }
+        if self.jobs != JOBS {
+            arguments.push(format!("--jobs={}", self.jobs));
         }
         let mut variables = Vec::new();
         for variable in self.environment.iter().map(|it| it.to_string_lossy()) {

@@ -187,6 +187,7 @@ impl Jobs {
                 if let Some(text) = why_merge_is_unsafe(session, id.proposal)? {
                     let description = around.describe(&id.member, Some(id.proposal), None);
                     let outcome = CheckOutcome {
+                        is_early_success: false,
                         passed: false,
                         log: Digest::of(text.as_bytes()),
                         text,

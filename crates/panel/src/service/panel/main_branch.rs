@@ -13,7 +13,7 @@ use super::test_run::TestRun;
 use super::testers::Testers;
 use crate::service::state::MainCheck;
 
-/// Runs each check once on the main branch, as the panel would, and waits for the results.
+/// Tries each check on the main branch, as the panel would, and waits for the results.
 ///
 /// # Errors
 /// If a command cannot be run at all. A failure is a result.
@@ -27,7 +27,8 @@ pub(super) fn check_main(
     };
     let mut results = Vec::new();
     for check in checks_with_commands(session.charter()?.1) {
-        let run = testers.on_main(session, (tester, check), &main, true)?;
+        let mut run = testers.on_main(session, (tester, check), &main, true)?;
+        run.check.is_trial = true;
         results.push(run_on(&main, run, &testers.logs, stop)?);
     }
     Ok(results)
@@ -56,6 +57,7 @@ pub(super) fn run_on(
             logs.failure(outcome.log)
         },
         longest_run: finished.longest,
+        findings: finished.trial.sentences(),
         ..branch.result(&run.check.name, outcome.passed, outcome.text)
     })
 }

@@ -32,6 +32,10 @@ pub struct Proof {
     /// The file with the whole output of each check.
     #[serde(default)]
     pub logs: BTreeMap<MemberName, PathBuf>,
+    /// What each passed check has counted, and whether it needs a service, in sentences. Absent if there
+    /// is nothing to say.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub findings: BTreeMap<MemberName, String>,
     /// Each reviewer, given a small change.
     pub reviewers: BTreeMap<MemberName, Trial>,
     /// Whether a command could read a key with the rights of a reviewer.
@@ -140,6 +144,12 @@ impl Proof {
                 Some(log) => self.logs.insert(result.check.clone(), log),
                 None => self.logs.remove(&result.check),
             };
+            if result.findings.is_empty() {
+                self.findings.remove(&result.check);
+            } else {
+                self.findings
+                    .insert(result.check.clone(), result.findings.join(" "));
+            }
             self.checks.insert(result.check, trial);
         }
         Ok(())

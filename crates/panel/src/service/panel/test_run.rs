@@ -17,8 +17,6 @@ pub(super) struct TestRun {
     pub cache: Option<CacheCopy>,
     /// Whether a pass replaces the lasting cache with that copy.
     pub keeps_cache: bool,
-    /// What the report of a pass says about reused files.
-    pub note_on_reuse: &'static str,
     pub commit: Oid,
     /// The directory of the panel.
     pub panel: PathBuf,
@@ -34,13 +32,11 @@ impl TestRun {
         if finished.warm_hides_failure {
             finished.outcome.text += &format!(" {}", self.turn_warm_off()?);
         }
-        if finished.outcome.passed {
-            finished.outcome.text += self.note_on_reuse;
-            if self.keeps_cache
-                && let Some(cache) = self.cache.take()
-            {
-                cache.keep()?;
-            }
+        if finished.outcome.passed
+            && self.keeps_cache
+            && let Some(cache) = self.cache.take()
+        {
+            cache.keep()?;
         }
         Ok(finished)
     }

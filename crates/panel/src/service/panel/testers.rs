@@ -13,8 +13,8 @@ use git_quorum_team::host::Host;
 use git_quorum_team::runtime::jobs::reruns::Candidate;
 use git_quorum_team::runtime::jobs::schedule::is_approved;
 use git_quorum_team::runtime::jobs::{
-    CheckCommand, CheckFiles, CheckId, CheckRun, Checks, FixedDirectory, JobEnvironment, Location,
-    Logs, Reuse, RunOptions, Tested, ports_of_early_test, shell_command,
+    Access, CheckCommand, CheckFiles, CheckId, CheckRun, Checks, FixedDirectory, JobEnvironment,
+    Location, Logs, Reuse, RunOptions, Services, Tested, ports_of_early_test, shell_command,
 };
 use git_quorum_team::session::Session;
 use git_quorum_team::{Code, Error, Result};
@@ -34,6 +34,9 @@ static CHECKS: LazyLock<Arc<Checks>> = LazyLock::new(Arc::default);
 /// The variables that are `true` with `ci = true`. Turborepo and Nx would repeat a cached pass after a
 /// change of a file that the project has not declared as an input.
 const IN_CI: [&str; 3] = ["CI", "TURBO_FORCE", "NX_SKIP_NX_CACHE"];
+
+/// The directory of a panel that has what its checks keep between runs.
+const WARM: &str = "warm";
 
 /// What the report of a pass adds if the tester keeps everything.
 const WARM_NOTE: &str =
@@ -213,9 +216,9 @@ impl Testers {
             return Err(Error::internal("A run has no tester, or no command."));
         };
         let (options, words) = self.invocation(tester, line)?;
-        let mut closed_ports = BTreeSet::new();
+        let mut access = Access::Full;
         if self.is_confined(name) && !order.is_approved {
-            closed_ports = ports_of_early_test(&options.environment)?;
+            access = Access::Early(ports_of_early_test(&options.environment)?);
         }
         let mut cache = None;
         let mut command;
@@ -230,9 +233,21 @@ impl Testers {
         }
         if let Some(confinement) = self.confinement_of(name) {
             command
-                .confine(confinement, &tester.read, closed_ports)
+                .confine(confinement, &tester.read, access)
                 .map_err(|error| Error::new(Code::BadConfig, error.to_string()))?;
         }
+        if self.roles().get(name).is_some_and(|role| role.runs_early) {
+            let file = self
+                .panel
+                .join(WARM)
+                .join(format!("{}.services.json", order.check));
+            command.services = Some(Services::open(&session.repo, file, line)?);
+        }
+        command.note_on_reuse = match tester.keeping() {
+            Keeping::Everything => WARM_NOTE,
+            Keeping::Dependencies if self.isolation.has_runner() => RUNNER_NOTE,
+            Keeping::Dependencies => "",
+        };
         let commit = order.files.tested;
         let mut check = CheckRun::new(order.check, command, order.files, order.tested, &self.logs)?;
         check.company = CHECKS.clone();
@@ -241,11 +256,6 @@ impl Testers {
             check,
             cache,
             keeps_cache: is_main || (order.is_approved && !self.is_confined(name)),
-            note_on_reuse: match tester.keeping() {
-                Keeping::Everything => WARM_NOTE,
-                Keeping::Dependencies if self.isolation.has_runner() => RUNNER_NOTE,
-                Keeping::Dependencies => "",
-            },
             commit,
             panel: self.panel.clone(),
         })
@@ -297,7 +307,7 @@ impl Testers {
         let temporary = self.host.variable("TMPDIR").map(Path::new);
         let location = Location {
             places: checks_directory::ensure(&self.panel, temporary)?.join(order.check.as_str()),
-            stores: self.panel.join("warm").join(order.check.as_str()),
+            stores: self.panel.join(WARM).join(order.check.as_str()),
             name: name.to_string(),
         };
         let commits = (order.files.before, order.files.tested);

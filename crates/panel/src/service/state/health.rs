@@ -139,6 +139,9 @@ pub struct MainCheck {
     /// How long a run on this branch takes at most. `None` if that is not known.
     #[serde(skip)]
     pub longest_run: Option<Duration>,
+    /// What a trial that has passed tells the owner, in sentences.
+    #[serde(skip)]
+    pub findings: Vec<String>,
 }
 
 impl Health {

@@ -329,6 +329,7 @@ impl Programs {
             let is_tested = run.commit == tested;
             let files = files_of(tally, if is_tested { id.proposal } else { change.base });
             let outcome = CheckOutcome {
+                is_early_success: false,
                 passed: self.run_command(files, is_broken && is_tested, now),
                 text: String::new(),
                 log: Digest::of(b""),

@@ -32,7 +32,7 @@ pub(crate) fn comments_for<'a>(
     comments.retain(|it| {
         !matches!(
             NoticeKind::of(&it.start),
-            Some(NoticeKind::HoldsApproval | NoticeKind::SawMerge)
+            Some(NoticeKind::EarlySuccess | NoticeKind::HoldsApproval | NoticeKind::SawMerge)
         )
     });
     comments.retain(|it| !ThreadReply::is_bare_mark(&it.start));

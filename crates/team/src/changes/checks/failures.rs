@@ -20,7 +20,7 @@ pub struct FailedCheck {
 }
 
 /// Returns the last reports that say that a check failed. Leaves out checks that the proposal does
-/// not need, and those that have passed elsewhere.
+/// not need, and those that have passed elsewhere or succeeded early since.
 pub(crate) fn failures(report: &ProposalReport) -> Vec<&CheckResult> {
     let mut found = Vec::new();
     for result in &report.checks {
@@ -28,6 +28,7 @@ pub(crate) fn failures(report: &ProposalReport) -> Vec<&CheckResult> {
             condition.kind == ConditionKind::Check
                 && condition.name.as_ref() == Some(&result.check)
                 && !condition.satisfied
+                && !condition.succeeded_early.contains(&result.member)
         });
         if is_needed && !result.passed {
             found.push(result);

@@ -4,6 +4,7 @@ pub mod by_hand;
 pub(crate) mod ci_cause;
 pub(crate) mod disputes;
 pub(crate) mod earlier_failures;
+pub mod early_success;
 pub mod failures;
 pub mod giving_way;
 pub mod no_result;

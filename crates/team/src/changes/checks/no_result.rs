@@ -106,6 +106,10 @@ pub(crate) enum FailedInConfinement {
     ClosedPorts,
     #[error("So the tests wait until the change has its approvals.")]
     WebServer,
+    #[error(
+        "Start the service. If the tests no longer need one: git config quorum.testsNeedService false"
+    )]
+    ServiceStopped,
 }
 
 impl FailedInConfinement {
@@ -166,6 +170,10 @@ pub fn no_result_notices(
         }
         Some(FailedInConfinement::WebServer) => {
             "the tester's machine has a web server, so only approved code runs there.".to_owned()
+        }
+        Some(FailedInConfinement::ServiceStopped) => {
+            "it skips the tests that need a service, which has stopped on the tester's machine."
+                .to_owned()
         }
         Some(FailedInConfinement::ClosedPorts) => format!(
             "it fails on {branch} too. Before the approvals, it cannot reach the tester's services."

@@ -76,6 +76,12 @@ pub(crate) fn requested_runs(tally: &Tally, change: EntryId) -> Vec<DueRetry> {
     failed_runs(tally, change)
         .into_iter()
         .filter(|(_, failure)| knows(tally, request, failure.entry))
+        // After an early success, the run that can replace the failure comes after the approvals.
+        .filter(|(_, failure)| {
+            !tally
+                .early_successes(change, &failure.check)
+                .contains(&failure.member)
+        })
         .map(|(version, failure)| DueRetry {
             version,
             check: failure.check,

@@ -10,6 +10,7 @@ use toml_edit::DocumentMut;
 
 pub use git_quorum_audit::notice_kind::NoticeKind;
 use git_quorum_core::charter::{CheckName, MemberName};
+use git_quorum_core::consensus::parse_early_success;
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_core::ledger::{Comment, Statement};
 
@@ -35,6 +36,8 @@ pub enum Notice<'a> {
         /// The version or the batch.
         tested: EntryId,
     },
+    /// A run has succeeded before the approvals, and is no pass. The text says how it ended.
+    EarlySuccess { check: CheckName, text: &'a str },
     /// A reviewer program approves with this text, but another one rejects.
     HoldsApproval(&'a str),
     /// The program of this reviewer does not run.
@@ -173,6 +176,10 @@ impl<'a> Notice<'a> {
             NoticeKind::NeedsNoPerson => Self::NeedsNoPerson(rest),
             NoticeKind::CouldNotReview => Self::CouldNotReview(rest),
             NoticeKind::CouldNotCheck => Self::parse_could_not_check(rest)?,
+            NoticeKind::EarlySuccess => {
+                let (check, text) = parse_early_success(text)?;
+                Self::EarlySuccess { check, text }
+            }
             NoticeKind::HoldsApproval => Self::HoldsApproval(rest),
             NoticeKind::Pause => Self::Pause(rest.parse().ok()?),
             NoticeKind::Resume => Self::Resume(rest.parse().ok()?),
@@ -245,6 +252,7 @@ impl<'a> Notice<'a> {
                 Some(check) => format!("{check}: {cause}{TESTED}{tested}"),
                 None => format!("{cause}{TESTED}{tested}"),
             },
+            Self::EarlySuccess { check, text } => format!("{check}: {text}"),
             Self::Pause(name) | Self::Resume(name) | Self::Misses(name) => name.to_string(),
             Self::Retry => "of the failed checks".to_owned(),
             Self::SawMerge(observation) => json_of(observation),
@@ -274,6 +282,7 @@ impl<'a> Notice<'a> {
             Self::NeedsNoPerson(_) => NoticeKind::NeedsNoPerson,
             Self::CouldNotReview(_) => NoticeKind::CouldNotReview,
             Self::CouldNotCheck { .. } => NoticeKind::CouldNotCheck,
+            Self::EarlySuccess { .. } => NoticeKind::EarlySuccess,
             Self::HoldsApproval(_) => NoticeKind::HoldsApproval,
             Self::Pause(_) => NoticeKind::Pause,
             Self::Resume(_) => NoticeKind::Resume,

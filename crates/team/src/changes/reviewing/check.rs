@@ -32,6 +32,9 @@ use crate::{Code, hints};
 pub struct CheckOutcome {
     /// Whether the command ended with status 0 in time.
     pub passed: bool,
+    /// Whether it did so before the approvals, and may have lacked something that the tests use. Such a
+    /// success is no pass.
+    pub is_early_success: bool,
     /// How the command ended, in a few words.
     pub text: String,
     /// The SHA-256 of everything that the command printed.
@@ -324,6 +327,7 @@ pub(crate) fn outcome_of(
     };
     Ok(CheckOutcome {
         passed: ran.ending == Ending::Status(0),
+        is_early_success: false,
         text,
         log: ran.output,
     })

@@ -29,7 +29,7 @@ pub struct ProposalAnswer {
 
 impl ProposalAnswer {
     /// Returns the answer with the member's usual next step.
-    pub(crate) fn of(writer: &Writer, id: EntryId) -> Result<Answer<Self>> {
+    pub fn of(writer: &Writer, id: EntryId) -> Result<Answer<Self>> {
         let member = Some(writer.member());
         Self::with_step(writer, id, |it| next_hint(writer.session(), it, member))
     }

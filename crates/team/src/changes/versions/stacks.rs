@@ -59,9 +59,7 @@ pub(crate) fn is_stopped_below(tally: &Tally, id: EntryId) -> bool {
 /// Returns whether only checks are missing, for a proposal and for each undecided change below it, and
 /// no objection stands. Only such code gets secrets, new addresses and the forge's CI.
 pub fn is_approved(tally: &Tally, id: EntryId) -> bool {
-    once(id)
-        .chain(tally.undecided_below(id))
-        .all(|it| tally.is_reviewed(it))
+    tally.has_all_approvals(id)
 }
 
 /// Returns whether a review of a proposal has to wait for an earlier step.

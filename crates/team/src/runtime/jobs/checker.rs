@@ -31,6 +31,7 @@ use super::reports::{CHECK_BACKOFF, check_report, describe_run, is_safe_to_check
 use super::reruns::Candidate;
 use super::schedule::{Attempt, Schedule, Tester, is_approved};
 use super::turns::Turns;
+use crate::changes::checks::early_success::announce_early_success;
 use crate::changes::checks::no_result::{FilesNotFetched, announce_no_result, output_of};
 use crate::changes::checks::retry::{evidence_of_retry, requested_runs};
 use crate::changes::checks::unusual_passes::changes_setup_after_failure;
@@ -668,7 +669,9 @@ fn sign(
     report
         .evidence
         .extend(evidence_of_retry(&writer.session().loaded.tally, proposal));
-    if attempt.id.is_retry {
+    if outcome.is_early_success {
+        announce_early_success(writer, proposal, name, &outcome.text)?;
+    } else if attempt.id.is_retry {
         // It answers a failure, so it counts even if its version has lost the slot.
         writer.append(vec![Statement::Check(report)], None)?;
         writer.finish(&[])?;

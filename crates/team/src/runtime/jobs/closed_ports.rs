@@ -20,8 +20,11 @@ const WEB_PORTS: [u16; 2] = [80, 443];
 /// Returns the ports of this machine's services, except for a proxy that the variables of the tests
 /// name.
 pub(super) fn ports_to_close(variables: &[(OsString, OsString)]) -> Result<BTreeSet<u16>> {
-    let in_use = listening_ports().map_err(|error| Error::file("/proc/net".as_ref(), error))?;
-    Ok(&in_use - &proxy_ports(variables))
+    Ok(&ports_in_use()? - &proxy_ports(variables))
+}
+
+pub(super) fn ports_in_use() -> Result<BTreeSet<u16>> {
+    listening_ports().map_err(|error| Error::file("/proc/net".as_ref(), error))
 }
 
 /// Returns the ports that a tester closes for a run which it starts by itself.

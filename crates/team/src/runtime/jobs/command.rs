@@ -10,6 +10,7 @@ use super::extra_files::ExtraFiles;
 use super::fixed_directory::FixedDirectory;
 use super::full_disk::{is_full, watching_disks};
 use super::log::RunLog;
+use super::services::Services;
 use super::working_trees::WorkingTrees;
 use crate::changes::checks::no_result::FailedInConfinement;
 use crate::changes::reviewing::check::{CheckOutcome, outcome_of};
@@ -92,6 +93,24 @@ fn lasting_cache(repo: &Repo, is_approved: bool) -> Result<PathBuf> {
     Ok(repo.cache_folder()?.join(kind))
 }
 
+/// Which services of this machine a confined command reaches.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Access {
+    Full,
+    /// Its change lacks approvals, so it cannot connect to these TCP ports.
+    Early(BTreeSet<u16>),
+}
+
+/// How a command is confined.
+struct Confined {
+    confinement: Confinement,
+    read: Vec<PathBuf>,
+    write: Vec<PathBuf>,
+    /// The command without its confinement.
+    words: Vec<OsString>,
+    access: Access,
+}
+
 /// The command of a check, and the files that it gets beside those of the commit.
 pub struct CheckCommand {
     pub request: IsolatedCommand,
@@ -106,6 +125,14 @@ pub struct CheckCommand {
     pub(super) limitation: Option<FailedInConfinement>,
     /// The lines with which a report says how it ran.
     pub evidence: Vec<String>,
+    /// What the report of a pass adds about reused files.
+    pub note_on_reuse: &'static str,
+    /// What is known about the services that it uses. `None` unless it is the confined command of the
+    /// charter.
+    pub services: Option<Services>,
+    /// Whether it runs without variables that it gets after the approvals.
+    pub lacks_variables: bool,
+    confined: Option<Confined>,
 }
 
 impl CheckCommand {
@@ -119,15 +146,19 @@ impl CheckCommand {
             pruned_cache: None,
             limitation: None,
             evidence: Vec::new(),
+            note_on_reuse: "",
+            services: None,
+            lacks_variables: false,
+            confined: None,
         }
     }
 
-    /// Confines the command to its directory and the paths in `read`, and closes some TCP ports.
+    /// Confines the command to its directory and the paths in `read`.
     pub fn confine(
         &mut self,
         confinement: &Confinement,
         read: &[PathBuf],
-        closed_ports: BTreeSet<u16>,
+        access: Access,
     ) -> std::result::Result<(), ConfineError> {
         let mut read = read.to_vec();
         let mut write = Vec::new();
@@ -136,13 +167,44 @@ impl CheckCommand {
             // One rule for the files and the cache, because no hard link leads from one rule to another.
             write.push(directory.files.top());
         }
-        if !closed_ports.is_empty() {
+        self.confined = Some(Confined {
+            confinement: confinement.clone(),
+            read,
+            write,
+            words: self.request.command.clone(),
+            access: Access::Full,
+        });
+        self.set_access(access)?;
+        if !self.closed_ports().is_empty() {
             self.limitation = Some(FailedInConfinement::ClosedPorts);
         }
-        let confinement = confinement.clone().closing_ports(closed_ports);
-        let prefix = confinement.prefix(&read, &write)?;
-        self.request.command.splice(..0, prefix);
         Ok(())
+    }
+
+    /// Says what the next runs of a confined command reach.
+    pub(super) fn set_access(&mut self, access: Access) -> std::result::Result<(), ConfineError> {
+        let Some(confined) = &mut self.confined else {
+            return Ok(());
+        };
+        let mut confinement = confined.confinement.clone();
+        if let Access::Early(ports) = &access {
+            confinement = confinement.closing_ports(ports.clone());
+        }
+        let prefix = confinement.prefix(&confined.read, &confined.write)?;
+        self.request.command = [prefix, confined.words.clone()].concat();
+        confined.access = access;
+        Ok(())
+    }
+
+    pub(super) fn is_early(&self) -> bool {
+        matches!(&self.confined, Some(confined) if confined.access != Access::Full)
+    }
+
+    pub(super) fn closed_ports(&self) -> BTreeSet<u16> {
+        match self.confined.as_ref().map(|confined| &confined.access) {
+            Some(Access::Early(ports)) => ports.clone(),
+            Some(Access::Full) | None => BTreeSet::new(),
+        }
     }
 
     pub fn is_confined(&self) -> bool {

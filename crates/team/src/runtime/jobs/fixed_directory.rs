@@ -183,6 +183,13 @@ impl FixedDirectory {
         self.save_origin()
     }
 
+    /// Keeps the last run from becoming the warm state. A build tool may have cached its skipped tests as
+    /// passed.
+    pub(super) fn discard_run(&mut self) {
+        self.origin.last_pass = None;
+        log_failure(self.save_origin());
+    }
+
     fn forget_pass(&mut self) -> Result<()> {
         if self.has_passed(self.checkout.commit)? {
             self.origin.passed = None;

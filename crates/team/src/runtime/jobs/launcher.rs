@@ -1,10 +1,10 @@
 //! Makes every command that a member runs on proposed files: for watchers, `check`, `try` and
 //! `review --run` (`ledger-spec/steps.md`, "Running proposed code").
 
-use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::slice;
 
 use git_quorum_audit::evidence_line::EvidenceLine;
 use git_quorum_core::charter::MemberName;
@@ -14,11 +14,12 @@ use git_quorum_repository::repo::{Checkout, Keeping, Repo};
 
 use super::checks_directory;
 use super::closed_ports::{ports_of_early_test, ports_to_close};
-use super::command::{CheckCommand, RunOptions, shell_command};
+use super::command::{Access, CheckCommand, RunOptions, shell_command};
 use super::files::landed_value;
 use super::fixed_directory::{FixedDirectory, Location, Reuse};
 use super::job_environment::JobEnvironment;
 use super::protection::{Protection, Protector, USE_RUNNER};
+use super::services::Services;
 use crate::Code;
 use crate::change_step::ChangeStep;
 use crate::changes::checks::no_result::FailedInConfinement;
@@ -27,13 +28,17 @@ use crate::changes::versions::stacks::is_approved;
 use crate::error::{Error, Result};
 use crate::file::{create_private_directory, replace};
 use crate::session::Session;
-use crate::session::test_settings::{WatcherTests, has_approvals_of_quorum};
+use crate::session::test_settings::{READ_KEY, WatcherTests, has_approvals_of_quorum};
 
 /// The directory in a cache that has what confined checks keep.
 const STORES: &str = "confined";
 
 /// The file in that directory with the path at which they run.
 const PLACE: &str = "place";
+
+/// What the report of a pass adds if its tester keeps everything.
+const WARM_NOTE: &str =
+    " With --warm, it may have reused build output and test results of earlier runs.";
 
 /// Why a command runs.
 #[derive(Debug, Clone, Copy)]
@@ -54,6 +59,8 @@ pub struct Launcher {
     pub environment: JobEnvironment,
     /// Whether the options have variables of `--env`, whose values may be secrets.
     pub has_secrets: bool,
+    /// How much of a passed run on landed files the next confined run of the charter's command gets.
+    pub keeping: Keeping,
 }
 
 /// A command, and the files on which it runs.
@@ -158,11 +165,35 @@ impl Launcher {
             blocks_sockets: matches!(protection, Protection::Confined(_))
                 && self.runs_unapproved(&protection),
             is_unprotected: matches!(protection, Protection::Unavailable(_)),
+            is_warm: self.keeping == Keeping::Everything,
         })
     }
 
+    /// Lets the confined commands of a clone read these absolute paths from now on.
+    ///
+    /// # Errors
+    /// If a path is or contains a key or the clone.
+    pub fn allow_reading(&self, repo: &Repo, paths: &[PathBuf]) -> Result<()> {
+        for path in paths {
+            fs::metadata(path).map_err(|error| Error::file(path, error))?;
+            if let Protection::Confined(confinement) = self.protector.protection(repo)? {
+                confinement
+                    .prefix(slice::from_ref(path), &[])
+                    .map_err(|error| {
+                        let hint = "give --read a path that has neither a key nor this clone";
+                        Error::new(Code::BadInput, error.to_string()).hint(hint)
+                    })?;
+            }
+            let text = path.to_string_lossy().into_owned();
+            if !repo.config_all(READ_KEY)?.contains(&text) {
+                repo.add_config(READ_KEY, &text)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Returns whether a watcher may test code that lacks approvals.
-    pub(super) fn runs_unapproved(&self, protection: &Protection) -> bool {
+    pub(crate) fn runs_unapproved(&self, protection: &Protection) -> bool {
         match protection {
             _ if self.has_secrets => false,
             Protection::Runner(_) => true,
@@ -180,30 +211,46 @@ impl Launcher {
         confinement: &Confinement,
         words: Vec<OsString>,
     ) -> Result<CheckCommand> {
-        let mut closed_ports = BTreeSet::new();
-        if matches!(launch.purpose, Purpose::Charter(_)) && !launch.is_approved {
-            closed_ports = ports_to_close(&self.options.environment)?;
+        let repo = &launch.checkout.repo;
+        let readable = Vec::from_iter(repo.config_all(READ_KEY)?.into_iter().map(PathBuf::from));
+        let mut access = Access::Full;
+        let mut note_on_reuse = "";
+        let mut services = None;
+        if let Purpose::Charter(check) = launch.purpose {
+            if !launch.is_approved {
+                access = Access::Early(ports_to_close(&self.options.environment)?);
+            }
+            if self.keeping == Keeping::Everything {
+                note_on_reuse = WARM_NOTE;
+            }
+            let file = repo.common_cache()?.join(format!("{check}.services.json"));
+            services = Some(Services::open(repo, file, &format!("{:?}", launch.words))?);
         }
-        let mut request = self.options.direct_request(&launch.checkout.repo, words)?;
+        let mut request = self.options.direct_request(repo, words)?;
         let directory = self.take_directory(launch)?;
         let cache = ("XDG_CACHE_HOME".into(), directory.files.cache().into());
         request.environment.insert(0, cache);
-        let mut command = CheckCommand {
-            directory: Some(directory),
-            limitation: Some(FailedInConfinement::HiddenFiles),
-            ..CheckCommand::new(request)
-        };
+        let mut command = CheckCommand::new(request);
+        command.directory = Some(directory);
+        command.limitation = Some(FailedInConfinement::HiddenFiles);
+        command.services = services;
+        command.note_on_reuse = note_on_reuse;
         command
-            .confine(confinement, &[], closed_ports)
+            .confine(confinement, &readable, access)
             .map_err(|error| Error::new(Code::NoCommand, error.to_string()))?;
         Ok(command)
     }
 
     fn take_directory(&self, launch: Launch<'_>) -> Result<FixedDirectory> {
-        let of_landed = Reuse::OfLanded(launch.landed, Keeping::Dependencies);
         let (mut name, reuse) = match launch.purpose {
-            Purpose::Charter(check) => (format!("{check}.charter"), of_landed),
-            Purpose::Own(check, _) => (format!("{check}.own"), of_landed),
+            Purpose::Charter(check) => (
+                format!("{check}.charter"),
+                Reuse::OfLanded(launch.landed, self.keeping),
+            ),
+            Purpose::Own(check, _) => (
+                format!("{check}.own"),
+                Reuse::OfLanded(launch.landed, Keeping::Dependencies),
+            ),
             Purpose::Trial(_) => ("try".to_owned(), Reuse::OfLastRun),
         };
         // A secret may be in the cache, where unapproved code must not find it.
@@ -226,6 +273,11 @@ impl Launcher {
         if matches!(reuse, Reuse::OfLanded(..)) {
             let command = Digest::of(format!("{:?}", launch.words).as_bytes());
             directory.adopt(command, self.has_secrets)?;
+        }
+        // A team has no daily run on its branch, so its changes run cold until such a run has landed.
+        if directory.files.keeping() == Keeping::Everything && directory.is_cold_run_due() {
+            directory.files.limit_size()?;
+            directory.may_be_warm = false;
         }
         Ok(directory)
     }

@@ -11,6 +11,7 @@ use git_quorum_repository::store::{Soundness, check_binding};
 
 use super::log::Logs;
 use crate::changes::checks::disputes::disputes;
+use crate::changes::checks::early_success::RUNS_AGAIN;
 use crate::changes::reviewing::check::CheckOutcome;
 use crate::error::Result;
 use crate::session::Session;
@@ -40,6 +41,9 @@ pub fn check_report(proposal: EntryId, name: &MemberName, outcome: &CheckOutcome
 
 /// Says in a line how a run ended.
 pub fn outcome_text(logs: &Logs, name: &MemberName, outcome: &CheckOutcome) -> String {
+    if outcome.is_early_success {
+        return format!("{name} succeeded early. {RUNS_AGAIN}");
+    }
     if outcome.passed {
         return format!("{name} passed");
     }

@@ -157,7 +157,7 @@ pub fn on_proposal(
         (_, [first]) if first.outcome.passed => Next::Done(Ok(first.outcome.clone())),
         (Change, [_]) => Next::Run(Run::cold_and_alone(commit)),
         (Change, [first, second]) if second.outcome.passed => {
-            Next::Done(Ok(passed_again(first.outcome.clone())))
+            Next::Done(Ok(passed_again(&first.outcome, &second.outcome)))
         }
         (Change, [_, failed, on_base @ ..]) | (FailedBefore | Batch, [failed, on_base @ ..]) => {
             confirm(&failed.outcome, base, on_base)
@@ -201,9 +201,10 @@ fn unconfirmed_failure(before: Option<Oid>) -> Error {
 }
 
 /// Returns what to report if a first run has failed, and a second one has passed.
-fn passed_again(first: CheckOutcome) -> CheckOutcome {
+fn passed_again(first: &CheckOutcome, second: &CheckOutcome) -> CheckOutcome {
     CheckOutcome {
         passed: true,
+        is_early_success: second.is_early_success,
         text: format!("{SECOND_RUN} The first one did not: {}", first.text),
         log: first.log,
     }
@@ -269,6 +270,7 @@ mod tests {
             assert!(is_asked, "run {index} of {script:?}");
             runs.push(Ended {
                 outcome: CheckOutcome {
+                    is_early_success: false,
                     passed: *ending == Passes,
                     text: "It lacked a submodule.".to_owned(),
                     log: log_of(index),

@@ -29,6 +29,7 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
         None => lines.extend([rule(view), format!("Dashboard: {}", view.dashboard)]),
     }
     lines.push(tried(view));
+    lines.extend(view.tried.findings.values().cloned());
     for (reviewer, reason) in &view.tried.patch_only {
         lines.push(format!("{}.", reason.describe(reviewer)));
     }

@@ -10,6 +10,7 @@ use git_quorum_core::consensus::{
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::backoff::Backoff;
+use git_quorum_team::changes::checks::early_success::early_success_notice;
 use git_quorum_team::changes::checks::giving_way::allowed_time;
 use git_quorum_team::changes::checks::no_result::no_result_notices;
 use git_quorum_team::changes::checks::retry::{due_retries, evidence_of_retry};
@@ -81,6 +82,16 @@ impl Run {
     /// Whether it runs, or has a result to sign.
     fn is_at_work(&self) -> bool {
         self.since.is_some() || matches!(self.result, Some(Ok(_)))
+    }
+
+    /// Whether it was an early success that needs no notice any more. The run after the approvals has
+    /// the same id, and must not find this result.
+    fn is_spent(&self, tally: &Tally, id: &CheckId) -> bool {
+        matches!(&self.result, Some(Ok(outcome)) if outcome.is_early_success)
+            && (is_approved(tally, id.proposal)
+                || tally
+                    .early_successes(id.proposal, &id.check)
+                    .contains(&id.member))
     }
 }
 
@@ -167,7 +178,7 @@ impl Checks {
                 None if is_spent_batch(tally, id.proposal) => false,
                 None => is_early || tally.state(id.proposal) == Some(State::Open),
             };
-            let is_wanted = is_open && id.is_wanted(tally);
+            let is_wanted = is_open && id.is_wanted(tally) && !run.is_spent(tally, id);
             if !is_wanted && run.since.is_some() {
                 planning.end_test(id);
             }
@@ -179,6 +190,10 @@ impl Checks {
     pub(crate) fn report(&self, planning: &mut Planning<'_>) {
         for (id, run) in &self.runs {
             match &run.result {
+                Some(Ok(outcome)) if outcome.is_early_success => {
+                    let notice = early_success_notice(id.proposal, &id.check, &outcome.text);
+                    planning.sign(&id.member, notice);
+                }
                 Some(Ok(outcome)) => {
                     let mut report = check_report(id.proposal, &id.check, outcome);
                     report.evidence.extend(id.head.map(head_evidence));
@@ -314,7 +329,11 @@ impl Checks {
         }
         let mut checks = report.conditions;
         checks.retain(|it| it.kind == ConditionKind::Check);
-        if !checks.is_empty() && checks.iter().all(|it| it.satisfied) {
+        if !checks.is_empty()
+            && checks
+                .iter()
+                .all(|check| check.satisfied || check.awaits_approvals)
+        {
             return Tests::Passed;
         }
         // Holders outside of the panel may wait for the approvals.

@@ -165,6 +165,7 @@ impl MainBranch {
             text,
             log: None,
             longest_run: None,
+            findings: Vec::new(),
         }
     }
 }

@@ -322,6 +322,13 @@ pub(crate) fn is_due(tally: &Tally, member: &MemberName, statement: &Statement) 
         }
         Statement::Comment(comment) => match Notice::parse(&comment.text) {
             Some(Notice::NeedsPerson(_)) => needs_person(tally, comment.proposal).is_none(),
+            // A failure since the last notice calls for another one, even with the same words.
+            Some(Notice::EarlySuccess { check, .. }) => {
+                !tally.has_all_approvals(comment.proposal)
+                    && !tally
+                        .early_successes(comment.proposal, &check)
+                        .contains(member)
+            }
             Some(Notice::NeedsNoPerson(_)) => {
                 call_for_person(tally, comment.proposal).is_some_and(|(caller, _)| caller == member)
             }

@@ -78,6 +78,13 @@ fn every_notice_keeps_its_bytes() {
             },
             unchecked.as_str(),
         ),
+        (
+            Notice::EarlySuccess {
+                check: name("tests"),
+                text: "2 passed: good",
+            },
+            "early success of tests: 2 passed: good",
+        ),
         (Notice::HoldsApproval("a\nb"), "holds its approval: a\nb"),
         (Notice::Pause(name("r1")), "pause reviewer: r1"),
         (Notice::Resume(name("r1")), "resume reviewer: r1"),

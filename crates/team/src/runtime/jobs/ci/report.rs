@@ -59,6 +59,7 @@ pub(super) fn pass_report(
     }
     lines.extend_from_slice(&pass.links);
     let outcome = CheckOutcome {
+        is_early_success: false,
         passed: true,
         text: one_line(&format!("The forge's CI has passed: {passed}.")),
         log: write_log(log, &lines.join("\n")),
@@ -83,6 +84,7 @@ pub(super) fn failure_report(
     lines.extend(failure.link.clone());
     RunResult {
         outcome: CheckOutcome {
+            is_early_success: false,
             passed: false,
             text,
             log: log.keep(),
