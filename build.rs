@@ -45,6 +45,7 @@ const NEEDS: &[Need] = &[
     ("has_openssl", || {
         openssl_checks_ed25519() && program("python3")
     }),
+    ("has_postgres", || Path::new("/usr/lib/postgresql").exists()),
     ("has_python", || program("python3")),
     ("has_root", is_root),
     ("has_script", || program("script")),

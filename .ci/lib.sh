@@ -41,7 +41,7 @@ install_packages() {
 tests_for_newer_kernel() {
     local version='import ctypes; print(ctypes.CDLL(None).syscall(444, None, ctypes.c_size_t(0), 1))'
     if [ "$(python3 -c "$version")" -lt 9 ]; then
-        grep -rhA1 'ignore = .*Linux 7\.1' tests --include='*.rs' | sed -n 's/^fn \(.*\)() {$/\1/p'
+        grep -rhA2 'ignore = .*Linux 7\.1' tests --include='*.rs' | sed -n 's/^fn \(.*\)() {$/\1/p'
     fi
 }
 

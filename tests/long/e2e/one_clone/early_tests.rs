@@ -8,7 +8,7 @@ use testutils::fixtures::confinement::by_default;
 use testutils::fixtures::team::{Watcher, app, has_landed, soon};
 use testutils::world::Seat;
 
-use super::{OneClone, offer};
+use super::{OneClone, WAIT, offer};
 
 fn tally(seat: &Seat) -> Tally {
     seat.world.load(&seat.world.path("server.git")).tally
@@ -58,6 +58,58 @@ fn the_box_renews_an_overtaken_change_once_to_test_it() {
         ["agent untested", "box failed"]
     );
     clone.land(&good, "good");
+}
+
+#[test]
+fn the_bottom_of_an_overtaken_stack_is_tested_first() {
+    let clone = OneClone::new();
+    let agent = clone.agent("lower");
+    let lower = offer(&agent, "lower", "1\n");
+    agent.works("git switch -q -c upper");
+    let upper = offer(&agent, "upper", "1\n");
+    let first = offer(&clone.agent("first"), "first", "1\n");
+    clone.ann(&["approve", &first]);
+    // With a secret, the box tests only approved code.
+    clone
+        .her
+        .works("git quorum team watch --once --env TOKEN=secret");
+    assert!(has_landed(&clone.her, "first"));
+    clone.work();
+    let tally = tally(&clone.her);
+    let [lower, upper] = [lower, upper].map(|change| {
+        let mut results = tally
+            .versions(change.parse().unwrap())
+            .flat_map(|id| tally.check_results(id));
+        let entry = tally.dag().find(results.next().unwrap().entry).unwrap();
+        tally.dag().entry(entry).seq
+    });
+    assert!(lower < upper);
+}
+
+#[test]
+fn a_run_without_the_variables_of_the_watcher_is_no_pass_but_lifts_a_failure_for_her_review() {
+    let clone = OneClone::new();
+    let her = &clone.her;
+    let runner = her.world.path("runner");
+    her.world.script(&runner, r#"exec "$@""#);
+    her.git(&["config", "quorum.runner", runner.to_str().unwrap()]);
+    let agent = clone.agent("flaky");
+    let change = offer(&agent, "broken", "1\n");
+    clone.work();
+    her.works("git quorum team watch --once --env DATABASE_URL=secret");
+    agent.run(&[&WAIT[..], &["--retry"]].concat());
+
+    her.world.script(&runner, r#"rm -f broken; exec "$@""#);
+    let said = her.works(&format!(
+        "git quorum check {change} tests --as box --key $(git config quorum.team.keys)/box"
+    ));
+    assert!(said.contains("succeeded early, which is no pass"), "{said}");
+    assert_eq!(versions(her, &change), ["agent failed"]);
+    assert_eq!(
+        her.ok(&["status", &change])["proposal"]["blocker"],
+        "reviews"
+    );
+    clone.land(&change, "broken");
 }
 
 #[test]

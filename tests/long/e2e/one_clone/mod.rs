@@ -1,11 +1,15 @@
 //! What the box does by itself, and what reaches an agent, where both share her clone.
 
 mod closings;
+mod database;
 mod early_tests;
+mod test_options;
 mod whole_reviews;
 
 use serde_json::Value;
-use testutils::fixtures::team::{app_after, has_landed, soon, watch_until};
+use testutils::fixtures::confinement::by_default;
+use testutils::fixtures::panel::write;
+use testutils::fixtures::team::{app, app_after, has_landed, soon, watch_until};
 use testutils::world::{Run, Seat, id};
 
 const WAIT: [&str; 4] = ["propose", "--wait", "--timeout", "0"];
@@ -27,6 +31,22 @@ impl OneClone {
             her.works("git quorum stop && git config quorum.runner env");
         });
         Self { her }
+    }
+
+    /// A project with these files, whose tests are tried and confined. `options` are for `team new`.
+    /// Also returns what that has printed.
+    fn confined(files: &[(&str, &str)], options: &str) -> (Self, String) {
+        let her = app();
+        by_default(&her.world);
+        write(&her, files);
+        let said = her.works(&format!(
+            "git config --global --unset quorum.skipTrial && git add -A && git commit -qm Project && \
+             git push -q origin HEAD:main && \
+             git quorum team new --yes --no-passphrase --approver ann {options} 2>&1"
+        ));
+        soon(|| her.dir.join("AGENTS.md").exists(), || said.clone());
+        her.works("git quorum stop");
+        (Self { her }, said)
     }
 
     /// Adds a worktree with a new branch, as an agent's tool would.
