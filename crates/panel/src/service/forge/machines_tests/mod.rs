@@ -194,6 +194,13 @@ fn a_push_that_loses_a_race_is_not_taken_for_a_refusal() {
     team.sandbox.hook(&team.forge, "update", other_machine);
     // The other machine has pushed the same values, so nothing is left to do.
     assert_eq!(team.first.forge.push(&updates), Ok(()));
+
+    team.say("v1", vec![]);
+    let other_value = format!("#!/bin/sh\ngit update-ref \"$1\" {}\n", team.start);
+    team.move_branch(team.start);
+    team.sandbox.hook(&team.forge, "update", &other_value);
+    let lost = team.first.forge.push(&team.first.updates());
+    assert_eq!(lost, Err(MirrorCondition::Pending));
 }
 
 #[test]
