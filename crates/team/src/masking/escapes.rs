@@ -5,23 +5,16 @@ const MOST_BYTES: usize = 24;
 
 /// Returns the length of the escape sequence with which these bytes begin.
 pub(super) fn escape_length(bytes: &[u8]) -> Option<usize> {
-    let digits = |skipped: usize, count: usize| {
-        let found = bytes.get(skipped..skipped + count)?;
-        found
-            .iter()
-            .all(u8::is_ascii_hexdigit)
-            .then_some(skipped + count)
-    };
     match bytes {
-        [b'\\', b'u', ..] => digits(2, 4),
-        [b'\\', b'x', ..] => digits(2, 2),
+        [b'\\', b'u', rest @ ..] if starts_with_hex_digits(rest, 4) => Some(6),
+        [b'\\', b'x', rest @ ..] if starts_with_hex_digits(rest, 2) => Some(4),
         [b'\\', b'0'..=b'3', b'0'..=b'7', b'0'..=b'7', ..] => Some(4),
         [
             b'\\',
             b'0' | b'a' | b'b' | b'f' | b'n' | b'r' | b't' | b'v',
             ..,
         ] => Some(2),
-        [b'%', ..] => digits(1, 2),
+        [b'%', rest @ ..] if starts_with_hex_digits(rest, 2) => Some(3),
         // A terminal's sequence. Files spell the character before the bracket in many ways.
         [b'[', rest @ ..] => {
             let mut parameters = rest.iter().take(MOST_BYTES);
@@ -30,6 +23,12 @@ pub(super) fn escape_length(bytes: &[u8]) -> Option<usize> {
         }
         _ => None,
     }
+}
+
+fn starts_with_hex_digits(bytes: &[u8], count: usize) -> bool {
+    bytes
+        .get(..count)
+        .is_some_and(|start| start.iter().all(u8::is_ascii_hexdigit))
 }
 
 pub(super) fn ends_with_escape(text: &str) -> bool {

@@ -6,7 +6,7 @@ use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::limits;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::shell_word;
-use git_quorum_repository::store::{Fit, holds_first_versions};
+use git_quorum_repository::store::{Fit, commit_message, holds_first_versions};
 
 use super::abandoned::Candidate;
 use super::file_sizes::check_file_sizes;
@@ -49,7 +49,6 @@ use crate::masking::mask;
 use crate::session::Session;
 use crate::session::writer::Writer;
 use crate::{Code, Note, hints};
-use git_quorum_repository::store::commit_message;
 
 /// A request whose names are looked up.
 pub(super) struct Order<'a> {
