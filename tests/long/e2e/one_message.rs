@@ -82,7 +82,10 @@ impl Author<'_> {
             let name = format!("file{}", self.files);
             self.files += 1;
             self.seat.commit(&name, &name);
-            self.seat.git(&["commit", "-q", "--amend", "-m", message]);
+            // With the same subject and in the same second, it would count as an amendment of another.
+            let date = format!("--date=@{} +0000", 1_700_000_000 + self.files);
+            self.seat
+                .git(&["commit", "-q", "--amend", &date, "-m", message]);
         }
         let arguments = [&["propose", "--no-approve"], work.options].concat();
         (id(&self.seat.ok(&arguments)), first)
