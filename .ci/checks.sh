@@ -4,7 +4,7 @@ share_count=$(.ci/stories count)
 mapfile -t shares < <(seq --format share_%g "$share_count")
 
 in_turn=(run "${shares[@]}" panel_searches reftable sha256 git_3 damage kills endurance machines watchers gitea
-    mirror users earlier small faulty benchmarks presets systemd action ecosystems docs fuzzing packages fresh)
+    mirror users earlier small faulty benchmarks presets sandboxes systemd action ecosystems docs fuzzing packages fresh)
 # These yield to the tests, some of which have time limits.
 when_idle=(model workflows fuzz_targets macos)
 
@@ -123,6 +123,7 @@ check_earlier() {
     tests/released/in-a-later-format "$before_format_5" "$program"
     tests/released/with-approvers "$earlier" "$program"
     tests/released/with-a-box "$earlier" "$program"
+    tests/released/with-a-watcher "$earlier" "$program"
 }
 
 # The program without the panel refuses `start`, serves a team, and verifies every recorded ledger.
@@ -148,6 +149,13 @@ check_presets() {
     install_packages iproute2
     build_program
     QUORUM_AGENTS=$cache/agents GIT_QUORUM_BIN=$program tests/presets/run
+}
+
+# An agent works in the real sandboxes of Codex and of Claude Code.
+check_sandboxes() {
+    install_packages bubblewrap iproute2 ripgrep socat
+    build_program
+    tests/sandboxes/run "$program" "$cache/sandboxes"
 }
 
 # The service under a real systemd, in an emulated machine.

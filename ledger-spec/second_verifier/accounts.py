@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 MIRROR_MERGE = "These commits reached the forge without a decision:"
 LEDGER_FILE = b".quorum/ledger"
-OWN_FILES = {LEDGER_FILE, b"AGENTS.md", b"AGENTS.override.md", b"CLAUDE.md", b".claude/CLAUDE.md"}
+OWN_FILES = {LEDGER_FILE, b"AGENTS.md", b"AGENTS.override.md", b"CLAUDE.md", b".claude/CLAUDE.md", b"GEMINI.md"}
 
 
 class Span(NamedTuple):

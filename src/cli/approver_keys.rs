@@ -54,6 +54,11 @@ impl ApproverKeys {
         }
     }
 
+    /// Returns whether she has just chosen a passphrase, which [`Self::context`] then has.
+    pub(crate) fn has_new_passphrase(&self) -> bool {
+        self.made().values().any(|key| key.passphrase.is_some())
+    }
+
     /// Says for each new key what protects it.
     pub(crate) fn notes(&self) -> Vec<Note> {
         let mut notes = Vec::new();

@@ -25,6 +25,10 @@ pub(crate) struct ConfineArgs {
 }
 
 impl ConfineArgs {
+    pub(crate) fn set_unconfined(&mut self, is_unconfined: bool) {
+        self.unconfined = is_unconfined;
+    }
+
     pub(crate) fn choice(self) -> Confine {
         if self.confine {
             Confine::Always

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use git_quorum_repository::quote;
+use git_quorum_repository::repo::Environment;
 use git_quorum_repository::signer::state::{StateError, StateRoot};
 use git_quorum_repository::signer::{Attempt, PassphraseSource, Secret};
 use git_quorum_team::{Code, Error};
@@ -15,6 +16,20 @@ use git_quorum_team::{Code, Error};
 const PASSPHRASE: &str = "GIT_QUORUM_PASSPHRASE";
 /// The variable that names a file with a passphrase.
 const PASSPHRASE_FILE: &str = "GIT_QUORUM_PASSPHRASE_FILE";
+
+/// The variables that the programs of coding agents give to their commands.
+const OF_AGENT_PROGRAMS: [&str; 10] = [
+    "CLAUDECODE",
+    "CLAUDE_CODE_SESSION_ID",
+    "CODEX_SANDBOX",
+    "CODEX_SESSION_ID",
+    "CODEX_THREAD_ID",
+    "COPILOT_AGENT_SESSION_ID",
+    "CURSOR_AGENT",
+    "CURSOR_CONVERSATION_ID",
+    "GEMINI_CLI",
+    "OPENCODE_SESSION_ID",
+];
 
 /// Returns the sources of a passphrase: `GIT_QUORUM_PASSPHRASE`, `GIT_QUORUM_PASSPHRASE_FILE`,
 /// the terminal. An empty variable counts as unset.
@@ -53,21 +68,36 @@ pub(crate) fn state_root() -> Result<PathBuf, StateError> {
 
 /// Returns the directory for the files of watchers and panels, which `XDG_DATA_HOME` or `HOME` names.
 pub(crate) fn data_directory() -> Result<PathBuf, Error> {
-    let chosen = path_variable("XDG_DATA_HOME").filter(|path| path.is_absolute());
-    let usual = path_variable("HOME").map(|home| home.join(".local/share"));
-    let data = chosen.or(usual).ok_or_else(|| {
+    Environment::of_process().data_directory().ok_or_else(|| {
         let next = "set one of them to a directory of yours";
         Error::new(Code::BadConfig, "Neither XDG_DATA_HOME nor HOME is set.").hint(next)
-    })?;
-    Ok(data.join("git-quorum"))
+    })
 }
 
 /// Returns the path of this program at the first call. After an update has replaced the file, Linux
 /// reports a path that does not exist.
+///
+/// If the `PATH` has a link to the program, this is that link. Homebrew and Nix keep it through an
+/// update, and delete its old target.
 pub(crate) fn program() -> io::Result<PathBuf> {
     static PATH: OnceLock<PathBuf> = OnceLock::new();
-    let present = std::env::current_exe()?;
-    Ok(PATH.get_or_init(|| present).clone())
+    if let Some(known) = PATH.get() {
+        return Ok(known.clone());
+    }
+    let file = std::env::current_exe()?.canonicalize()?;
+    let directories = variable("PATH").unwrap_or_default();
+    let name = std::env::split_paths(&directories)
+        .map(|directory| directory.join("git-quorum"))
+        .find(|name| name.is_absolute() && name.canonicalize().is_ok_and(|real| real == file));
+    Ok(PATH.get_or_init(|| name.unwrap_or(file)).clone())
+}
+
+/// Returns whether a coding agent's program has started this process. Some give their commands a
+/// terminal.
+pub(crate) fn is_run_by_agent() -> bool {
+    OF_AGENT_PROGRAMS
+        .iter()
+        .any(|name| variable(name).is_some())
 }
 
 /// Returns whether Codex runs this process in a sandbox without network.

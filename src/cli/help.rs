@@ -230,11 +230,19 @@ pub(crate) const FILES: &[Row] = &[
     ),
     (
         "<git dir>/quorum/",
-        "Caches, logs and timers, which may be deleted. Keep the rest: unsigned reviews, what the clone has seen in `seen/`, and the installed hooks in `hooks/`, `chained/` and `hooks.config`.",
+        "Caches, logs and timers, which may be deleted. Keep the rest: unsigned reviews, what the clone has seen in `seen/`, and on a server the hooks in `chained/`.",
+    ),
+    (
+        "<git dir>/hooks/quorum/",
+        "The scripts and settings of a clone's hooks. If hooks/ is a link, they are in <git dir>/quorum/.",
+    ),
+    (
+        "$XDG_DATA_HOME/git-quorum/settings/",
+        "The confirmed settings of a tester that shares its clone with an author (in ~/.local/share by default).",
     ),
     (
         "$XDG_STATE_HOME/git-quorum/",
-        "The sign state (~/.local/state by default): what the member's key has signed. Do not delete it: it keeps the member from voting twice. It also holds the keys that git-quorum makes, and in clones/ the ledger that a person has agreed to for each clone.",
+        "The sign state (~/.local/state by default): what the member's key has signed. Do not delete it: it keeps the member from voting twice. It also holds the keys that git-quorum makes, in clones/ the ledger that a person has agreed to for each clone, and in former-ledgers/ the bundles of `uninstall --all`.",
     ),
 ];
 

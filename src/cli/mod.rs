@@ -15,6 +15,7 @@ mod error_hints;
 mod feedback;
 mod forge_ci;
 mod help;
+mod hook_repair;
 mod logging;
 mod notes;
 mod other_ledger;

@@ -1,10 +1,12 @@
 //! Repairs what a kill or a reboot has left in a clone, before a command works there.
 
+use git_quorum_gate::install::is_misplaced;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::Result;
 use git_quorum_team::background::BackgroundWatcher;
 
 use super::commands::Command;
+use super::hook_repair::{MISPLACED, install_again};
 use super::output::note_if_possible;
 use super::run_options::host;
 use super::{environment, shell};
@@ -17,11 +19,12 @@ pub(super) fn arrange_for(command: &Command) {
         Command::Stop(_) | Command::Team(_) | Command::Uninstall(_) | Command::Watch(_)
     );
     // A watcher that an agent starts would run in its sandbox, and with its variables.
-    if leaves_watcher || !shell::has_person() {
+    if leaves_watcher || !shell::is_her_terminal() {
         shell::before_first_use(restore_files);
     } else {
         shell::before_first_use(|repo| {
             restore_files(repo);
+            move_hooks(repo);
             restart_watcher(repo);
         });
     }
@@ -39,6 +42,14 @@ fn restore_files(repo: &Repo) {
             "An update of this working tree was interrupted, so some of its edits are not yours. \
              The next command tries again to undo it. This one could not: {error}"
         )),
+    }
+}
+
+/// Moves the hooks of an earlier release out of the reach of sandboxes. A watcher does that too.
+fn move_hooks(repo: &Repo) {
+    // The command reports settings that cannot be read.
+    if matches!(is_misplaced(repo), Ok(true)) {
+        note_if_possible(install_again(repo, None, MISPLACED));
     }
 }
 

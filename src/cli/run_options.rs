@@ -10,6 +10,7 @@ use git_quorum_team::detection::tool_settings::ToolSettings;
 use git_quorum_team::host::Host;
 use git_quorum_team::runtime::jobs::JobEnvironment;
 use git_quorum_team::runtime::jobs::{Confine, Launcher, Protector, RunOptions};
+use git_quorum_team::session::settings_record::Setting;
 use git_quorum_team::{Error, Result};
 
 /// How many seconds a command may run by default.
@@ -43,12 +44,20 @@ impl ReadArgs {
         if self.readable.is_empty() {
             return Ok(());
         }
-        let paths = self
-            .readable
-            .iter()
-            .map(|path| std::path::absolute(path).map_err(|error| Error::file(path, error)));
         let launcher = RunArgs::usual().launcher(&host(false)?, repo)?;
-        launcher.allow_reading(repo, &paths.collect::<Result<Vec<_>>>()?)
+        launcher.allow_reading(repo, &self.paths()?)
+    }
+
+    /// Returns the paths as the record of settings has them.
+    pub(crate) fn settings(&self) -> Result<Vec<Setting>> {
+        Ok(Vec::from_iter(self.paths()?.into_iter().map(Setting::Read)))
+    }
+
+    fn paths(&self) -> Result<Vec<PathBuf>> {
+        self.readable
+            .iter()
+            .map(|path| std::path::absolute(path).map_err(|error| Error::file(path, error)))
+            .collect()
     }
 }
 

@@ -5,8 +5,9 @@
 use std::path::PathBuf;
 
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::FileObstacle;
-use git_quorum_team::{Code, own_sign_state};
+use git_quorum_repository::repo::{FileObstacle, Repo};
+use git_quorum_team::approver::only_proposes;
+use git_quorum_team::{Code, Identity, Session, WriteOptions, own_sign_state};
 
 use super::{Failure, environment, presentation, shell};
 
@@ -74,15 +75,37 @@ fn written_directories() -> Vec<PathBuf> {
     let Ok(repo) = shell::open_repo() else {
         return Vec::from_iter(environment::state_root());
     };
+    // The whole directory of sign states has the keys of others, and the tester's caches are not hers.
+    let of_author = directory_of_author(&repo);
     // This only words a hint about another error, so the usual place will do.
-    let state = own_sign_state(&repo).unwrap_or_default();
+    let state = of_author
+        .clone()
+        .or(own_sign_state(&repo).unwrap_or_default());
     let mut directories = Vec::from_iter(state.or_else(|| environment::state_root().ok()));
     directories.retain(|state| !state.starts_with(repo.git_dir()));
     directories.push(repo.git_dir().to_owned());
     directories.push(repo.worktree_git_dir().to_owned());
-    if let Ok(presentation) = presentation::of(&repo) {
+    if of_author.is_none()
+        && let Ok(presentation) = presentation::of(&repo)
+    {
         directories.extend(presentation.directory_of_checks(&repo));
     }
     directories.dedup();
     directories
+}
+
+/// Returns the sign state of this working tree's member, if that member only proposes.
+fn directory_of_author(repo: &Repo) -> Option<PathBuf> {
+    let context = shell::context();
+    let options = WriteOptions {
+        member: std::env::var("GIT_QUORUM_MEMBER").ok(),
+        ..WriteOptions::default()
+    };
+    // Any failure here leaves the advice for other members.
+    let session = Session::open(repo.clone(), &context).ok()?;
+    let identity = Identity::resolve(repo, &options).ok()?;
+    if !only_proposes(session.charter().ok()?.1, &identity.member) {
+        return None;
+    }
+    identity.sign_state_directory(&session, &context).ok()
 }

@@ -6,12 +6,16 @@ use std::mem::ManuallyDrop;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
+use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::LedgerNonce;
 use git_quorum_repository::repo::{Environment, Repo};
 use git_quorum_repository::signer;
 use git_quorum_team::changes::landing::queue_refresh::refresh_queue;
 use git_quorum_team::session::backend;
-use git_quorum_team::{Code, Context, Participant, Session, SystemClock, Terminal, WriteOptions};
+use git_quorum_team::session::settings_record::apart_from_authors;
+use git_quorum_team::{
+    Code, Context, Participant, Session, SystemClock, Terminal, WriteOptions, parse_name,
+};
 
 use super::forge_ci::EXAMINE_CI;
 use super::output::note_if_possible;
@@ -112,6 +116,34 @@ pub(crate) fn has_person() -> bool {
     environment::has_terminal() && io::stdout().is_terminal() && !is_json()
 }
 
+/// Returns whether a person types and reads, and no agent's program says that it has started the command.
+pub(crate) fn is_her_terminal() -> bool {
+    has_person() && !environment::is_run_by_agent()
+}
+
+/// Returns the member for whom a command reads: the `named` one, or the person whose terminal shows the
+/// output, or else the member of this working tree.
+pub(crate) fn reader(
+    session: &Session,
+    named: Option<&str>,
+) -> git_quorum_team::Result<Option<MemberName>> {
+    if let Some(name) = named.filter(|name| !name.is_empty()) {
+        return parse_name(name).map(Some);
+    }
+    match person_at_terminal(session)? {
+        Some(person) => Ok(Some(person)),
+        None => session.member(),
+    }
+}
+
+/// Returns the approver who shares this working tree with her agents, if her terminal shows the output.
+pub(crate) fn person_at_terminal(session: &Session) -> git_quorum_team::Result<Option<MemberName>> {
+    if !is_read_on_terminal() || environment::is_run_by_agent() {
+        return Ok(None);
+    }
+    session.person_beside_agents()
+}
+
 /// Returns whether a person reads the output. She can scroll, so no patch needs to be cut for her.
 pub(crate) fn is_read_on_terminal() -> bool {
     // Under `git -p`, Git has put its pager between this program and the terminal.
@@ -129,7 +161,13 @@ pub(crate) fn terminal_width() -> Option<usize> {
 /// directory, which `-C` has set already.
 pub(crate) fn open_repo() -> Result<Repo, Failure> {
     let found = Repo::of_user(Path::new("."), Environment::of_process())?;
-    let repo = through_proxy(found)?.watched(progress::watcher());
+    let mut repo = through_proxy(found)?.watched(progress::watcher());
+    // Settings that cannot be read must not keep her from the commands that repair them.
+    if is_her_terminal()
+        && let Ok(apart) = apart_from_authors(repo.clone())
+    {
+        repo = apart;
+    }
     style::apply_settings(&repo)?;
     let is_first = FIRST_REPO.set(repo.clone()).is_ok();
     if is_first && let Some(prepare) = BEFORE_FIRST_USE.get() {

@@ -86,6 +86,16 @@ impl<'a> GitAddress<'a> {
         }
     }
 
+    /// Returns the host, with its port if the address has one. `None` for a path, and for a host that may
+    /// be a part of a password.
+    pub fn host(self) -> Option<&'a str> {
+        match self {
+            Self::Url(url) => url.printable_server().filter(|server| !server.is_empty()),
+            Self::Scp { authority, .. } => Some(without_login(authority)),
+            Self::Path(_) | Self::Other => None,
+        }
+    }
+
     /// Returns the host with its port, and the path. `None` unless the address is a URL or scp-like.
     pub fn server_and_path(self) -> Option<(&'a str, &'a str)> {
         match self {

@@ -3,6 +3,8 @@
 
 /// Pins the ledger, by its id.
 pub const LEDGER_KEY: &str = "quorum.ledger";
+/// Names the author that speaks in a clone which one person shares with her agents.
+pub const AUTHOR_KEY: &str = "quorum.team.author";
 /// Lets protected refs move by themselves in the push that decides them.
 pub(crate) const AUTO_LAND_KEY: &str = "quorum.autoLand";
 /// The most bytes of new entries that one push may bring.

@@ -15,7 +15,7 @@ use crate::detection::files::{Project, in_commit};
 use crate::file::replace;
 use crate::host::{Host, find_program};
 use crate::runtime::jobs::{CheckFiles, CheckRun, Launcher, Logs, PassedTrial, Protection, Tested};
-use crate::session::test_settings::READ_KEY;
+use crate::session::settings_record::TestSettings;
 use crate::session::usual_remote;
 use crate::{Code, Result, Session};
 
@@ -207,7 +207,7 @@ impl BranchTrial {
         };
         let mut variables = launcher.options.environment.clone();
         variables.retain(|(name, _)| name != "TERM");
-        let readable = self.repo.config_all(READ_KEY)?;
+        let readable = TestSettings::of(&self.repo)?.readable();
         let described = format!(
             "{:?} {protection:?} {variables:?} {readable:?} {:?}",
             self.line, launcher.keeping

@@ -410,7 +410,7 @@ fn launcher(
     let mut timeout = TIMEOUT;
     let mut is_warm = false;
     if args.command.is_empty()
-        && let Some(watcher) = WatcherTests::read(&session.repo, member)
+        && let Some(watcher) = WatcherTests::read_confirmed(&session.repo, member)?
     {
         timeout = watcher.timeout;
         is_warm = watcher.is_warm;

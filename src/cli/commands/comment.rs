@@ -29,6 +29,8 @@ use crate::cli::text_input::{parse_text, text_input};
 ///
 /// The comment ends the author's wait, and `git quorum next` shows it to her. A comment of the author
 /// goes to those who reviewed or commented. Needs a ledger of format version 2.
+///
+/// In the clone of one person and her agents, a comment on a terminal is hers, and takes her passphrase.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("words").required(true).multiple(true).args(["text", "file", "remark", "remarks", "reply", "done"]))]
 pub(crate) struct CommentArgs {
@@ -85,7 +87,11 @@ pub(crate) fn run(args: CommentArgs) -> CommandResult {
     let mut text = text_input(args.text, args.file.as_deref())?;
     let context = shell::context();
     let session = shell::open_session(&context)?;
-    let mut writer = Writer::open(session, &context, &args.write.into())?;
+    let mut options = args.write.into();
+    if shell::is_her_terminal() {
+        options = session.as_approver(&context, options)?;
+    }
+    let mut writer = Writer::open(session, &context, &options)?;
     let proposal = writer.session().change(&args.id)?;
     check_speaks_for(&writer, proposal, "comment")?;
     let mut remarks = check_remarks(writer.session(), proposal, &typed)?;

@@ -110,10 +110,9 @@ fn parse_forge(name: &str) -> Result<Forge, String> {
     })
 }
 
-/// The path of the running program, without symbolic links.
+/// The path by which hooks call this program.
 pub(super) fn this_program() -> Result<PathBuf, Failure> {
-    let program = crate::cli::environment::program().and_then(|path| path.canonicalize());
-    program.map_err(|error| {
+    crate::cli::environment::program().map_err(|error| {
         let message = format!("The path of this program is not known: {error}.");
         Failure::of_code(Code::NoProgram, message)
     })

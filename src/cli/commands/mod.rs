@@ -202,7 +202,28 @@ pub(crate) struct Global {
 
 /// The command line with its complete help.
 pub(crate) fn command_line() -> clap::Command {
-    help::complete(Cli::command(), Command::TABLE)
+    help::complete(Cli::command(), Command::TABLE).mut_subcommands(accept_as)
+}
+
+/// Gives `--as` to the commands whose result is the same for every member. So a person or a script can
+/// add it to any command.
+fn accept_as(command: clap::Command) -> clap::Command {
+    if command.has_subcommands() {
+        return command.mut_subcommands(accept_as);
+    }
+    let has_it = command
+        .get_arguments()
+        .filter_map(clap::Arg::get_long_and_visible_aliases)
+        .any(|names| names.contains(&"as"));
+    if has_it {
+        return command;
+    }
+    command.arg(
+        clap::Arg::new("as")
+            .long("as")
+            .value_name("NAME")
+            .hide(true),
+    )
 }
 
 #[cfg(test)]

@@ -72,6 +72,7 @@ const NEW_TASKS_SHOWN: usize = 6;
 /// approved one, for at most ten round timeouts. While your watcher works in the same clone, it
 /// leaves the syncing and voting to that watcher, and also the landing if the watcher lands.
 ///
+/// In the clone of one person and her agents, a terminal gets her tasks before those of the worktree.
 /// In a clone with a panel of its own, the command fetches from the panel first. It also lists what
 /// needs the owner.
 #[derive(Debug, clap::Args)]
@@ -145,6 +146,9 @@ pub(crate) struct Listed {
     /// Whether this command, a watcher or the next step fetches, so that nobody is told to.
     #[serde(skip)]
     pub is_synced: bool,
+    /// What waits for the author of this working tree, if its approver reads on her terminal.
+    #[serde(skip)]
+    of_worktree: Option<Box<Listed>>,
 }
 
 /// A change that waits for another one.
@@ -214,6 +218,7 @@ impl Listed {
             news: None,
             feedback: Feedback::default(),
             is_synced: false,
+            of_worktree: None,
         }
     }
 
@@ -344,23 +349,21 @@ pub(crate) fn run(args: NextArgs) -> CommandResult {
     } else {
         ROOM
     };
+    let mut person = None;
     let member = match (args.member, &owner) {
         // The clone on a server has no member of its own.
         (None, Some(owner)) if session.member()?.is_none() => Some(owner.to_string()),
+        (None, _) => {
+            person = shell::person_at_terminal(&session)?;
+            person.as_ref().map(MemberName::to_string)
+        }
         (asked, _) => asked,
     };
-    let found = next(&session, member.as_deref(), limit)?;
-    let outvotable = outvotable_among(&session, &found.view.tasks.shown)?;
-    let mut answer = found.map(|agenda| Listed::of(agenda, &outvotable));
+    let mut answer = list(&session, member.as_deref(), limit)?;
     answer.view.is_synced = is_on_terminal;
-    if answer.view.tasks.shown.is_empty() && answer.view.waiting > 0 {
-        answer
-            .view
-            .add_own(&session.open_proposals(usize::MAX)?.shown);
+    if person.is_some() {
+        answer.view.of_worktree = Some(Box::new(list(&session, None, limit)?.view));
     }
-    answer.view.add_charters(&session.loaded.tally);
-    answer.view.dormant = NonZeroUsize::new(dormant_count(&session, Some(&answer.view.member)));
-    answer.view.forge_branches = forge_branches(&session)?;
     if let Some(owner) = owner {
         answer
             .view
@@ -371,9 +374,33 @@ pub(crate) fn run(args: NextArgs) -> CommandResult {
     Ok(reply(answer, |it| text_with_panel(it, room), never)?.showing_next(NextLine::InText))
 }
 
+/// Returns what waits for a member, or else for the member of this working tree.
+fn list(session: &Session, member: Option<&str>, limit: usize) -> Result<Answer<Listed>, Failure> {
+    let found = next(session, member, limit)?;
+    let outvotable = outvotable_among(session, &found.view.tasks.shown)?;
+    let mut answer = found.map(|agenda| Listed::of(agenda, &outvotable));
+    let listed = &mut answer.view;
+    if listed.tasks.shown.is_empty() && listed.waiting > 0 {
+        listed.add_own(&session.open_proposals(usize::MAX)?.shown);
+    }
+    listed.add_charters(&session.loaded.tally);
+    listed.dormant = NonZeroUsize::new(dormant_count(session, Some(&listed.member)));
+    listed.forge_branches = forge_branches(session)?;
+    Ok(answer)
+}
+
 /// Adds what the panel works on. The owner's needs say what is wrong with it.
 fn text_with_panel(listed: &WithPanel<Listed>, room: usize) -> Text {
     let mut lines = vec![text_with_needs(&listed.view, room)];
+    if let Some(author) = &listed.view.of_worktree
+        && !author.tasks.shown.is_empty()
+    {
+        lines.push(Text::from(format!(
+            "for {} in this worktree:",
+            author.member
+        )));
+        lines.push(text(author, room));
+    }
     lines.extend(listed.view.dormant.map(texts::proposal::dormant));
     if let Some(panel) = &listed.panel {
         lines.extend(panel.work_lines(listed.view.for_owner.is_some()));

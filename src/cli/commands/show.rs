@@ -9,7 +9,7 @@ use git_quorum_team::changes::reading::change_view::{
 use git_quorum_team::changes::reading::since::{Since, since};
 use git_quorum_team::changes::reading::unchanged_levels::is_unchanged;
 use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
-use git_quorum_team::{Code, Session, parse_name};
+use git_quorum_team::{Code, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -45,7 +45,7 @@ pub(crate) struct ShowArgs {
     /// Leave nothing out: print the whole patch, all texts uncut, the votes and the entry.
     #[arg(long)]
     full: bool,
-    /// The member that reads [default: quorum.member of this clone].
+    /// The member that reads [default: quorum.member of this clone, or its approver on a terminal].
     #[arg(
         long,
         visible_alias = "as",
@@ -89,10 +89,7 @@ pub(crate) fn run(args: ShowArgs) -> CommandResult {
     for id in &args.ids {
         shell::fetch_if_unknown(&mut session, id)?;
     }
-    let member = match args.member.as_deref() {
-        None | Some("") => session.member()?,
-        Some(name) => Some(parse_name(name)?),
-    };
+    let member = shell::reader(&session, args.member.as_deref())?;
     let reader = Reader {
         member: member.as_ref(),
         extent: if !args.full && shell::is_read_on_terminal() {

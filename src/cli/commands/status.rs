@@ -14,6 +14,8 @@ use git_quorum_team::changes::standing::dormant::dormant_count;
 use git_quorum_team::changes::standing::pending::{Knowledge, Owed, Waits};
 use git_quorum_team::changes::workspace::spent_worktrees::spent_worktrees;
 use git_quorum_team::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
+use git_quorum_team::parse_name;
+use git_quorum_team::session::settings_record::note_on_unconfirmed;
 use git_quorum_team::{Answer, Bounded, Result, SHOWN, Session};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -56,6 +58,9 @@ pub(crate) struct StatusArgs {
     /// List only your own proposals: open, rejected, stale and superseded ones.
     #[arg(long, conflicts_with = "id")]
     mine: bool,
+    /// The member whose view is shown [default: quorum.member of this clone].
+    #[arg(long = "as", value_name = "NAME")]
+    member: Option<String>,
 }
 
 pub(crate) const EXAMPLES: Examples = &[
@@ -112,6 +117,7 @@ pub(crate) fn run(args: StatusArgs) -> CommandResult {
     panel_health::catch_up_from_forge(&mut session, panel.as_deref())?;
     let presentation = presentation::of(&session.repo)?;
     presentation.catch_up(&mut session, panel.as_deref(), args.id.as_deref())?;
+    session.reader = args.member.as_deref().map(parse_name).transpose()?;
     if let Some(typed) = args.id {
         let answer = change_status(&session, &typed)?;
         let waits = Waits::record(
@@ -129,6 +135,10 @@ pub(crate) fn run(args: StatusArgs) -> CommandResult {
     let waits = Waits::record(&session, &*context.clock, open, Knowledge::Cached);
     let branches = forge_branches(&session)?;
     presentation.drop_old_warnings(&mut answer.notes, args.all || shell::is_json());
+    // A record that cannot be read must not hide the state of the ledger, and the watcher reports it.
+    if let Ok(note) = note_on_unconfirmed(&session, &context) {
+        answer.notes.extend(note);
+    }
     let plain = presentation.plain_status(&session, &answer.view, panel.as_deref())?;
     let mut lines = if let Some(lines) = plain {
         lines

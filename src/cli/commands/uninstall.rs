@@ -24,9 +24,11 @@ use crate::cli::{CommandResult, environment, shell};
 ///
 /// With --all, the clone leaves its team. That also removes the ledger's refs, all settings and
 /// caches, and the worktrees of `team new` that hold no work. For one person and her agents, it
-/// ends the watcher, and takes their line out of AGENTS.md. Keys and sign states stay.
+/// ends the watcher, and takes their line out of AGENTS.md. Keys and sign states stay. An open change
+/// that is on no branch gets one, and a ledger that no remote has is kept as a bundle.
 ///
-/// If a person's key with a passphrase was used in the clone, she must confirm --all on a terminal.
+/// If a person's key with a passphrase was used in the clone, or if an approver has such a key on this
+/// machine, she must confirm --all on a terminal.
 /// In a clone without a remote, she must also confirm the removal of the hooks alone.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("scope").args(["server", "all"]))]
@@ -73,7 +75,7 @@ fn leave_team(repo: &Repo, is_confirmed: bool) -> Result<Answer<Uninstalled>> {
     } else {
         // She should not answer a question in vain.
         check_has_no_watcher(repo)?;
-        leave(repo, Consent::ask(repo, &context, is_confirmed)?)?
+        leave(repo, &context, Consent::ask(repo, &context, is_confirmed)?)?
     };
     for place in places {
         checks_directory::remove(&place)?;
@@ -88,7 +90,7 @@ fn end_team_of_one_person(repo: &Repo, consent: Consent) -> Result<Answer<Uninst
     let host = host(false)?;
     let watcher = BackgroundWatcher::last_of(repo, &data, &host);
     let has_ended = watcher.is_known() && watcher.stop()?;
-    let mut answer = leave(repo, consent)?;
+    let mut answer = leave(repo, &shell::context(), consent)?;
     let changes = &mut answer.view.changes;
     changes.extend(has_ended.then(|| "ended the watcher".to_owned()));
     for file in instructions::remove(repo.work_dir())? {

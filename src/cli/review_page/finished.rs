@@ -6,7 +6,6 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::checks::unusual_passes::unusual_passes;
 use git_quorum_team::changes::discussion::closing::closing_text;
 use git_quorum_team::changes::discussion::remark::Remark;
 use git_quorum_team::changes::discussion::remark_list::MOST_REMARKS;
@@ -112,7 +111,7 @@ impl Finished {
             Choice::Approve => {
                 finished
                     .warnings
-                    .extend(unusual_passes(tally, verdict.change));
+                    .extend(session.warnings_before_approval(version));
                 finished
                     .warnings
                     .extend(named_rejections(session, reviewer, version)?);

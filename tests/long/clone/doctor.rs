@@ -89,7 +89,7 @@ fn a_hook_without_its_run_bit_is_noticed(git: &Git) {
     let team = git.team_of_four();
     let seat = clone(&team);
     seat.ok(&["install"]);
-    let places = [".git/quorum/hooks", ".git/hooks"]
+    let places = [".git/hooks/quorum/hooks", ".git/hooks"]
         .map(|directory| seat.dir.join(directory).join("reference-transaction"));
     let hook = places.iter().find(|path| path.exists()).unwrap();
     executable(hook, false);

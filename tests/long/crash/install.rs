@@ -8,6 +8,7 @@ use std::path::Path;
 use testutils::aftermath::locks_in;
 use testutils::fixtures::crash::harness::{FOUR, Mode, crash_everywhere, one_line};
 use testutils::world::{Seat, Team};
+use walkdir::WalkDir;
 
 /// Creates bob's clone with hooks of other programs.
 fn clone() -> Team {
@@ -36,12 +37,10 @@ fn standing(seat: &Seat) -> BTreeMap<String, Vec<u8>> {
         "config".to_owned(),
         std::fs::read(directory.join("config")).unwrap(),
     )]);
-    for entry in std::fs::read_dir(directory.join("hooks"))
-        .unwrap()
-        .flatten()
-    {
-        let name = entry.file_name().into_string().unwrap();
-        if !name.starts_with(".tmp") {
+    for entry in WalkDir::new(directory.join("hooks")).into_iter().flatten() {
+        let is_unfinished = entry.file_name().to_string_lossy().starts_with(".tmp");
+        if entry.path().is_file() && !is_unfinished {
+            let name = entry.path().display().to_string();
             found.insert(name, std::fs::read(entry.path()).unwrap());
         }
     }

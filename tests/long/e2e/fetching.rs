@@ -153,7 +153,7 @@ fn a_new_address_is_shown_and_is_contacted_only_after_the_approval() {
     team.land(&team.propose("start", &start));
     // With a runner, the box tests a change before its approval.
     team.machine.git(&["config", "quorum.runner", "env"]);
-    let watcher = Watcher::start(&team.machine, &[]);
+    let watcher = Watcher::start(&team.machine, &["--accept-settings"]);
 
     let pointer = format!(
         "printf 'version https://git-lfs.github.com/spec/v1\\noid sha256:{}\\nsize 5\\n' >b.png",

@@ -81,6 +81,7 @@ mod renewed_by_others;
 mod restore;
 mod reviewers;
 mod reviewing;
+mod rights;
 mod runners;
 mod running;
 mod runtime;

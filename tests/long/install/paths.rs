@@ -44,7 +44,13 @@ fn hooks_that_change_git_by_existing_are_installed_only_beside_existing_ones() {
     bench.git(&["config", "core.hooksPath", ".one"]);
     bench.install();
     for event in ["push-to-checkout", "proc-receive"] {
-        assert!(!bench.git_dir().join("quorum/hooks").join(event).exists());
+        assert!(
+            !bench
+                .git_dir()
+                .join("hooks/quorum/hooks")
+                .join(event)
+                .exists()
+        );
     }
     let one = bench.dir.join(".one");
     bench.git(&["config", "core.hooksPath", one.to_str().unwrap()]);
@@ -53,7 +59,7 @@ fn hooks_that_change_git_by_existing_are_installed_only_beside_existing_ones() {
     assert!(
         bench
             .git_dir()
-            .join("quorum/hooks/push-to-checkout")
+            .join("hooks/quorum/hooks/push-to-checkout")
             .exists()
     );
 }

@@ -90,7 +90,7 @@ fn an_interrupted_installation_can_be_completed_or_removed() {
 fn apply(bench: &Bench, before: &Tree, installed: &Tree, count: usize) {
     let rank = |name: &str| match name {
         "config" => 3,
-        "quorum/hooks.config" => 2,
+        "hooks/quorum/hooks.config" => 2,
         name if name.starts_with("hooks/") && !name.ends_with("before-git-quorum") => 1,
         _ => 0,
     };
@@ -125,6 +125,8 @@ fn missing_hooks_are_noticed_and_installed_again() {
             bench.assert_gated();
         }
         std::fs::remove_dir_all(bench.git_dir().join("quorum")).unwrap();
+        bench.assert_gated();
+        std::fs::remove_dir_all(bench.git_dir().join("hooks/quorum")).unwrap();
         assert!(bench.note().unwrap().contains("git quorum install"));
         bench.install();
         bench.assert_gated();

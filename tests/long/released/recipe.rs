@@ -3,9 +3,10 @@
 use std::fs;
 
 use serde_json::{Value, json};
+use testutils::fixtures::crash::harness::{Mode, crash_everywhere};
 use testutils::fixtures::released::released;
 use testutils::fixtures::released::verifiers::{column, second_result};
-use testutils::fixtures::team::soon;
+use testutils::fixtures::team::{soon, watch_until};
 use testutils::world::{Seat, id};
 
 use super::panel::{extract, in_namespaces};
@@ -140,4 +141,39 @@ fn both_verifiers_find_the_decisions_of_the_old_recipe() {
         assert_eq!(column(&second["decisions"], "proposal"), first);
         assert!(first.contains(&recipe.id("landed")), "{first:?}");
     });
+}
+
+/// Kills a command that moves the old team's files at each of its steps.
+fn goes_on_after_each_kill(arguments: &[&str]) {
+    in_namespaces(|| {
+        let recipe = Recipe::unpack();
+        let app = &recipe.app;
+        app.git(&["config", "quorum.read", "/usr/share"]);
+        let open = recipe.id("open");
+        crash_everywhere(Mode::Crash, app, arguments, |place| {
+            let pushed = recipe.worktree("open").sh("git push origin HEAD:main");
+            assert!(pushed.err.contains("NOT_DECIDED"), "{place:?}: {pushed:?}");
+            // As after a killed `git config`, the error would tell her to remove that file.
+            app.works("rm -f .git/config.lock && git quorum install");
+            recipe.approve(&open);
+            watch_until(app, || app.state(&open) == "landed");
+            let said =
+                app.works("git quorum verify --strict && git quorum faults && git quorum status");
+            assert!(!said.contains("ignores"), "{place:?}: {said}");
+            let origins = app.works("git config --list --show-origin; ls .git/quorum");
+            assert!(!origins.contains(".git/quorum/") && !origins.contains("\nhooks.config"));
+        });
+    });
+}
+
+#[test]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
+fn the_old_recipe_goes_on_after_a_kill_while_its_hooks_move() {
+    goes_on_after_each_kill(&["install"]);
+}
+
+#[test]
+#[cfg_attr(not(has_namespaces), ignore = "needs Landlock and namespaces")]
+fn the_old_recipe_goes_on_after_a_kill_while_its_settings_are_recorded() {
+    goes_on_after_each_kill(&["team", "watch", "--once"]);
 }

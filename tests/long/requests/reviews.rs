@@ -315,3 +315,17 @@ fn the_panel_does_not_let_the_forge_merge_what_git_reports_as_a_conflict() {
     hosted.wait_for_summary(second, "reports a conflict with main in `table`");
     assert!(hosted.is_open(second));
 }
+
+#[test]
+#[cfg_attr(not(has_landlock_sockets), ignore = "needs Landlock of Linux 7.1")]
+fn a_request_whose_tests_skip_without_their_service_is_cleared_only_by_a_run_with_it() {
+    let service = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = service.local_addr().unwrap().port();
+    let hosted = Hosted::new(&[&format!(
+        "--check=if bash -c ': >/dev/tcp/127.0.0.1/{port}'; then test ! -e broken; fi"
+    )]);
+    let (_, broken) = hosted.request("first", "broken", "fine\n");
+    let (_, sound) = hosted.request("second", "sound", "fine\n");
+    hosted.wait_for_status(&sound, CheckState::Success);
+    hosted.wait_for_status(&broken, CheckState::Failure);
+}

@@ -8,11 +8,12 @@ use git_quorum_repository::repo::{ObjectKind, Objects, RepoError};
 pub const LEDGER_FILE: &str = ".quorum/ledger";
 
 /// The files in which `start` tells coding agents how to propose a change.
-pub const INSTRUCTION_FILES: [&str; 4] = [
+pub const INSTRUCTION_FILES: [&str; 5] = [
     "AGENTS.md",
     "AGENTS.override.md",
     "CLAUDE.md",
     ".claude/CLAUDE.md",
+    "GEMINI.md",
 ];
 
 /// Returns the date of a decision, or else of the entry, in seconds since 1970. A decision has the

@@ -21,6 +21,7 @@ use super::state::{
     CloneState, Protected, is_from_remote, ledger_remote, may_be_protected, read_and_update_list,
     read_values, tracking, unreadable,
 };
+use super::tags;
 use super::transaction::{NewValue, Update};
 use crate::commands::PushedRef;
 use crate::forge_branch::refuse_push;
@@ -325,7 +326,8 @@ pub fn judge_merge(repo: &Repo, merged: &[Oid]) -> Result<(), Refusal> {
 /// panel, also refuses an undecided value for the forge. Refuses a forge branch for its forge. Allows
 /// every other push.
 pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Result<(), Refusal> {
-    if !goes_to(repo, target, &ledger_remote(repo)?)? {
+    let home = ledger_remote(repo)?;
+    if !goes_to(repo, target, &home)? {
         for remote in keeper::rules(repo)?.guarded_remotes(repo, pushed)? {
             if goes_to(repo, target, &remote)? {
                 return forge::judge_push(repo, pushed);
@@ -338,6 +340,7 @@ pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Res
         refuse_misleading(state, target, pushed)?;
     }
     let protected = Protected::find(repo, &state);
+    tags::refuse_unlanded(repo, &home, &protected, pushed)?;
     let mut moves = pushed.to_vec();
     moves.retain(|pushed| pushed.old != pushed.new && protected.covers(&pushed.name));
     if moves.is_empty() {

@@ -7,6 +7,7 @@
 //! - `forge_branch` takes the place of the rule for a branch in pull-request mode.
 //! - `keeper` has what differs between the clone of a team and that of a panel.
 //! - `merge` finds the proposal behind a refused merge.
+//! - `tags` refuses a tag of code that has not landed.
 //! - `protected_list` keeps the list by which the hooks' scripts know whether to ask at all.
 //!
 //! Knows nothing of the terminal, and nothing of how Git is led to the hooks.
@@ -20,6 +21,7 @@ mod protected_list;
 mod recovery;
 mod rule;
 mod state;
+mod tags;
 mod transaction;
 
 pub use forge::POLL_HEADER;

@@ -9,10 +9,9 @@ use git_quorum_repository::repo::{
     CLONE_HOOKS, HOOKS_PATH, OUR_HOOKS, Repo, hook_name, is_executable,
 };
 
-use super::block::INCLUDED;
 use super::error::InstallError;
 use super::hook_file::HookFile;
-use super::layout::InstallLayout;
+use super::layout::{Home, InstallLayout};
 use super::manner::{MANNER_KEY, Manner, command};
 use super::script;
 
@@ -29,20 +28,24 @@ pub fn is_used_by_jj(repo: &Repo) -> bool {
 
 /// Whether hooks were installed in this clone: whether its settings include ours.
 pub fn is_installed(repo: &Repo) -> Result<bool, InstallError> {
-    Ok(repo
-        .config_all("include.path")?
-        .iter()
-        .any(|path| path == INCLUDED))
+    Ok(Home::installed_in(repo)?.is_some())
+}
+
+/// Returns whether the hooks that were installed here lie where a new installation would not put them.
+pub fn is_misplaced(repo: &Repo) -> Result<bool, InstallError> {
+    Ok(match Home::installed_in(repo)? {
+        Some(home) => home != InstallLayout::of(repo)?.home,
+        None => false,
+    })
 }
 
 /// Returns why Git does not run the hooks that were installed here.
 ///
 /// `None` if Git runs them, and also if none were installed.
 pub fn why_not_run(repo: &Repo) -> Result<Option<String>, InstallError> {
-    if !is_installed(repo)? {
+    let Some(layout) = InstallLayout::installed_in(repo)? else {
         return Ok(None);
-    }
-    let layout = InstallLayout::of(repo)?;
+    };
     let manner = repo.config(MANNER_KEY)?;
     let Some(manner) = manner.as_deref().and_then(Manner::named) else {
         return Ok(Some(format!("{} is gone", layout.settings().display())));
@@ -70,7 +73,9 @@ pub(crate) fn unhooked_worktree(repo: &Repo) -> Result<Option<UnhookedWorktree>,
         None | Some(Manner::Config) => return Ok(None),
         Some(manner) => manner,
     };
-    let layout = InstallLayout::of(repo)?;
+    let Some(layout) = InstallLayout::installed_in(repo)? else {
+        return Ok(None);
+    };
     let mut worktrees = repo.hooks_path_in_worktrees()?.into_iter();
     Ok(worktrees.find_map(|(git_dir, path)| UnhookedWorktree::of(&layout, manner, git_dir, path)))
 }

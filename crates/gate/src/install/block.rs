@@ -5,8 +5,7 @@
 
 use git_quorum_core::ledger::LedgerRefs;
 
-/// The file that the settings file includes, relative to itself.
-pub(super) const INCLUDED: &str = "quorum/hooks.config";
+use super::layout::Home;
 
 /// A section of a settings file: its header, and the lines below it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -16,10 +15,10 @@ pub(super) struct Section {
 }
 
 /// The sections that an installation adds: the include, and what is fetched from a remote.
-pub(super) fn sections(fetch: Option<(&str, &[String])>) -> Vec<Section> {
+pub(super) fn sections(home: Home, fetch: Option<(&str, &[String])>) -> Vec<Section> {
     let include = Section {
         header: "[include]".to_owned(),
-        lines: vec![format!("path = {INCLUDED}")],
+        lines: vec![format!("path = {}", home.included())],
     };
     let mut sections = vec![include];
     if let Some((remote, refspecs)) = fetch
@@ -143,7 +142,10 @@ fn drop_emptied(kept: &mut Vec<u8>, section: &KeptSection) {
 /// Returns a line without the white space around it if it is ours.
 fn our_line(line: &[u8]) -> Option<&str> {
     let line = std::str::from_utf8(line).ok()?.trim();
-    let ours = line.strip_prefix("path = ") == Some(INCLUDED)
+    let included = line.strip_prefix("path = ");
+    let ours = Home::ALL
+        .iter()
+        .any(|home| included == Some(home.included()))
         || line.strip_prefix("fetch = ").is_some_and(is_our_refspec);
     ours.then_some(line)
 }
@@ -164,7 +166,7 @@ mod tests {
 
     fn some() -> Vec<Section> {
         let refs = LedgerRefs::of(git_quorum_core::id::EntryId::new([7; 32]));
-        sections(Some(("origin", &refspecs(&refs, "origin"))))
+        sections(Home::Hooks, Some(("origin", &refspecs(&refs, "origin"))))
     }
 
     #[test]
@@ -207,7 +209,7 @@ mod tests {
         let refs = LedgerRefs::of(git_quorum_core::id::EntryId::new([7; 32]));
         let other = with(
             &added,
-            &sections(Some(("a \"b\"", &refspecs(&refs, "a \"b\"")))),
+            &sections(Home::Hooks, Some(("a \"b\"", &refspecs(&refs, "a \"b\"")))),
         );
         let text = String::from_utf8(other).unwrap();
         assert!(

@@ -20,7 +20,7 @@ use serde::Serialize;
 use super::active::{self, UnhookedWorktree};
 use super::error::InstallError;
 use super::hook_file::HookFile;
-use super::layout::InstallLayout;
+use super::layout::{Home, InstallLayout};
 use super::manner::{Manner, command};
 use super::script::Filling;
 use super::server::{only_ledger, text_of};
@@ -349,7 +349,12 @@ fn apply_plan(
     }
     write_plain(layout, &layout.settings(), &plan.settings()?, changes)?;
     add_block(plan, changes)?;
-    take_other_manners_away(plan, changes)
+    take_other_manners_away(plan, changes)?;
+    // Until the settings had changed, Git ran the scripts of an earlier installation.
+    for home in Home::ALL.into_iter().filter(|home| *home != layout.home) {
+        uninstall::clear_home(plan.repo, &layout.with_home(home), changes)?;
+    }
+    Ok(())
 }
 
 fn write_plain(
@@ -467,9 +472,9 @@ fn add_block(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), Inst
         .fetch
         .as_ref()
         .map(|(remote, refspecs)| (*remote, refspecs.as_slice()));
-    let sections = block::sections(fetch);
+    let sections = block::sections(plan.layout.home, fetch);
     if plan.repo.edit_config(|text| block::with(text, &sections))? {
-        changes.push(format!("include.path = {}", block::INCLUDED));
+        changes.push(format!("include.path = {}", plan.layout.home.included()));
         if let Some((remote, _)) = fetch {
             changes.push(format!("added the ledger's refs to remote.{remote}.fetch"));
         }

@@ -10,7 +10,7 @@ use git_quorum_repository::repo::{CLONE_HOOKS, FileKind, ORIGINAL_SUFFIX, Sharin
 
 use super::error::InstallError;
 use super::hook_kind::{HookKind, look};
-use super::layout::InstallLayout;
+use super::layout::{Home, InstallLayout};
 use super::script::Filling;
 use super::{relay, script};
 
@@ -24,6 +24,7 @@ pub(super) struct HookFile {
     event: &'static str,
     hooks: PathBuf,
     chained: PathBuf,
+    home: Home,
     sharing: Sharing,
 }
 
@@ -34,6 +35,7 @@ impl HookFile {
             event,
             hooks: layout.own_hooks(),
             chained: layout.chained_hook(event),
+            home: layout.home,
             sharing: layout.sharing,
         }
     }
@@ -195,7 +197,7 @@ impl HookFile {
         let original = self.original();
         let has_original = script::exists(&original);
         if has_original {
-            let relay = relay::to_original(&self.hook(), &original, &look(&original))?;
+            let relay = relay::to_original(&self.hook(), &original, &look(&original), self.home)?;
             script::write_file(&self.chained, &relay, FileKind::Script, self.sharing)?;
             filling.chained = Some(&self.chained);
         }

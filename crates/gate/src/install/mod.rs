@@ -23,7 +23,7 @@ mod upgrade;
 
 pub(crate) use active::unhooked_worktree;
 pub use active::{JJ_RUNS_NO_HOOKS, is_used_by_jj};
-pub use active::{is_installed, why_not_run};
+pub use active::{is_installed, is_misplaced, why_not_run};
 pub use clone::{CloneOptions, InstalledClone, install_clone};
 pub use error::InstallError;
 pub use foreign_hooks::ForeignHooks;

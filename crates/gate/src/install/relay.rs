@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::error::InstallError;
 use super::hook_kind::HookKind;
-use super::layout::InstallLayout;
+use super::layout::{Home, InstallLayout};
 use super::script::{MARK, quoted, quoted_as_is, quoted_text};
 
 /// The hooks whose presence changes what Git does. They are passed on only where one exists.
@@ -17,7 +17,12 @@ pub(super) fn to_original(
     hook: &Path,
     original: &Path,
     found: &HookKind,
+    home: Home,
 ) -> Result<String, InstallError> {
+    let way_to_hooks = match home {
+        Home::Hooks => "../..",
+        Home::Caches => "../../hooks",
+    };
     let (hook, original) = (quoted(hook)?, quoted(original)?);
     let run = match found {
         HookKind::Shell(words) => {
@@ -38,7 +43,7 @@ hook={hook}
 original={original}
 if ! test -e "$original"; then
 	# The repository has moved.
-	hook=${{0%/*}}/../../hooks/${{hook##*/}}
+	hook=${{0%/*}}/{way_to_hooks}/${{hook##*/}}
 	original=${{hook%/*}}/${{original##*/}}
 fi
 test -x "$original" || exit 0

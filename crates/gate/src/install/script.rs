@@ -65,7 +65,7 @@ pub(crate) fn lost_program(path: &Path) -> Option<PathBuf> {
 /// to 0.6.0 know only its absolute path.
 pub(super) fn has_lost_chained(path: &Path) -> bool {
     path_variable(path, "chained").is_some_and(|it| it.is_absolute() && !it.exists())
-        && !String::from_utf8_lossy(&start_of(path)).contains("/../quorum/chained/")
+        && !String::from_utf8_lossy(&start_of(path)).contains("chained=${0%/*}/")
 }
 
 fn path_variable(path: &Path, name: &str) -> Option<PathBuf> {
@@ -163,6 +163,9 @@ pub(super) fn write(
     }
 }
 
+/// How the name of a file begins while it is written. A killed installation can leave one behind.
+pub(super) const UNFINISHED: &str = ".install";
+
 /// Writes a file, whole or not at all. Returns `false` if the same file existed already.
 pub(super) fn write_file(
     path: &Path,
@@ -184,7 +187,7 @@ pub(super) fn write_file(
 fn replace_file(path: &Path, text: &str, kind: FileKind, sharing: Sharing) -> std::io::Result<()> {
     let directory = path.parent().unwrap_or(path);
     sharing.create_folder(directory)?;
-    let mut file = sharing.temporary(directory, ".install", kind)?;
+    let mut file = sharing.temporary(directory, UNFINISHED, kind)?;
     file.write_all(text.as_bytes())?;
     file.as_file().sync_all()?;
     failpoint::check("install.persist")?;

@@ -5,13 +5,13 @@
 use std::fs::{self, DirEntry};
 use std::path::{Path, PathBuf};
 
-use git_quorum_repository::repo::{CLONE_HOOKS, Repo, list_directory};
+use git_quorum_repository::repo::{CLONE_HOOKS, OUR_HOOKS, Repo, list_directory};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::error::InstallError;
 use super::hook_file::HookFile;
-use super::layout::InstallLayout;
+use super::layout::{Home, InstallLayout};
 use super::{block, script};
 
 /// What a removal changed.
@@ -37,15 +37,10 @@ pub fn uninstall_clone(repo: &Repo) -> Result<Uninstalled, InstallError> {
     for (event, _) in CLONE_HOOKS {
         HookFile::new(&layout, event).restore(&mut changes)?;
     }
-    move_foreign_hooks_out(repo, &layout, &mut changes)?;
-    remove_directory(&layout.hooks(), |_| true, &mut changes)?;
-    remove_directory(&layout.chained(), |_| true, &mut changes)?;
-    for path in [
-        layout.settings(),
-        layout.stamp(),
-        layout.protected(),
-        repo.stale_mark(),
-    ] {
+    for home in Home::ALL {
+        clear_home(repo, &layout.with_home(home), &mut changes)?;
+    }
+    for path in [layout.stamp(), layout.protected(), repo.stale_mark()] {
         if script::remove(&path)? {
             changes.push(format!("removed {}", path.display()));
         }
@@ -57,6 +52,39 @@ pub fn uninstall_clone(repo: &Repo) -> Result<Uninstalled, InstallError> {
     })
 }
 
+/// Removes our scripts and their settings from a home that Git no longer uses.
+pub(super) fn clear_home(
+    repo: &Repo,
+    layout: &InstallLayout,
+    changes: &mut Vec<String>,
+) -> Result<(), InstallError> {
+    // Other repositories may share the directory behind a link.
+    if layout.home == Home::Hooks && layout.own_hooks_are_elsewhere() {
+        return Ok(());
+    }
+    for folder in [layout.home_directory(), layout.hooks(), layout.chained()] {
+        remove_unfinished(&folder)?;
+    }
+    move_foreign_hooks_out(repo, layout, changes)?;
+    remove_directory(&layout.hooks(), |_| true, changes)?;
+    remove_directory(&layout.chained(), |_| true, changes)?;
+    if layout.settings().exists() && script::remove(&layout.settings())? {
+        changes.push(format!("removed {}", layout.settings().display()));
+    }
+    remove_empty(&layout.home_directory());
+    Ok(())
+}
+
+fn remove_unfinished(folder: &Path) -> Result<(), InstallError> {
+    for file in list_directory(folder)? {
+        let name = file.file_name();
+        if name.to_string_lossy().starts_with(script::UNFINISHED) {
+            script::remove(&file.path())?;
+        }
+    }
+    Ok(())
+}
+
 /// Moves hooks that others put into our directory to where they would have gone without us, if that
 /// is the repository's own hooks directory.
 fn move_foreign_hooks_out(
@@ -64,11 +92,15 @@ fn move_foreign_hooks_out(
     layout: &InstallLayout,
     changes: &mut Vec<String>,
 ) -> Result<(), InstallError> {
-    let led_elsewhere = repo
-        .hooks_paths()?
-        .last()
-        .is_some_and(|path| !layout.is_own_hooks(path));
-    for from in files(&layout.hooks())? {
+    let present = files(&layout.hooks())?;
+    if present.is_empty() {
+        return Ok(());
+    }
+    let mut paths = repo.hooks_paths()?.into_iter();
+    let led_elsewhere = paths
+        .rfind(|path| !path.ends_with(OUR_HOOKS))
+        .is_some_and(|path| !layout.is_own_hooks(&path));
+    for from in present {
         let Some(name) = from.file_name() else {
             continue;
         };

@@ -30,6 +30,9 @@ const TEST_SETUP: &str = "Edits to how the tests run
 An earlier version of this change failed a check. Since then, the author has edited these files, which \
 can decide how tests run. If an edit skips, removes or loosens what failed, it weakens a test.";
 
+const CREDENTIALS: &str = "Credentials that this change adds
+Its author was stopped for these, and has insisted. Check that each is made up, or meant to be public.";
+
 const UNCHECKED: &str = "What the panel could not check
 The lists of computed facts may be incomplete, for these reasons.";
 
@@ -73,6 +76,7 @@ pub(super) fn sections(session: &Session, id: EntryId) -> String {
         section_of_lines(FAILURES, &facts.earlier_failures),
         section_of_lines(TESTS, &edits),
         section_of_lines(TEST_SETUP, &facts.test_setup_edits),
+        section_of_lines(CREDENTIALS, session.credentials_warning(id).as_slice()),
         section_of_lines(UNCHECKED, facts.unchecked.sentences()),
     ]
     .concat()

@@ -6,8 +6,8 @@ use std::path::Path;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{Damage, Repo, remove_all};
 use git_quorum_team::file::create_private_directory;
-use git_quorum_team::runtime::jobs::NEED_SERVICE_KEY;
 use git_quorum_team::session::Session;
+use git_quorum_team::session::settings_record::NEED_SERVICE_KEY;
 use git_quorum_team::{Error, Result};
 
 use super::request::Site;

@@ -274,6 +274,12 @@ impl Repo {
             .collect())
     }
 
+    /// Returns whether the reflog of a branch, or of `HEAD`, has a commit.
+    pub fn has_been_at(&self, name: &str, commit: Oid) -> Result<bool, RepoError> {
+        let command = self.git("rev-list").args(["--walk-reflogs", name, "--"]);
+        Ok(command.run()?.text().contains(&commit.to_string()))
+    }
+
     /// Returns the commits that `git commit` has made in this working tree, as far as the last `most`
     /// lines of its reflog say.
     pub fn commits_made_here(&self, most: usize) -> Result<Vec<Oid>, RepoError> {

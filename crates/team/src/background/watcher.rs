@@ -105,17 +105,23 @@ pub struct WatcherOptions {
 }
 
 impl WatcherOptions {
-    /// Returns the options as words of a shell, without the values of `--env`, which may be secrets.
-    pub fn shown_arguments(&self) -> Vec<String> {
+    /// Returns the options without the values of `--env`, which may be secrets. Every user can read the
+    /// arguments of a process, so the watcher takes those values from its file of options.
+    fn public_arguments(&self) -> Vec<String> {
         let mut words = Vec::new();
         for argument in &self.arguments {
             let variable = argument.strip_prefix("--env=");
-            words.push(match variable.and_then(|it| it.split_once('=')) {
-                Some((name, _)) => shell_word(&format!("--env={name}")),
-                None => shell_word(argument),
+            words.push(match variable.and_then(|given| given.split_once('=')) {
+                Some((name, _)) => format!("--env={name}"),
+                None => argument.clone(),
             });
         }
         words
+    }
+
+    /// The same, as words of a shell.
+    pub fn shown_arguments(&self) -> Vec<String> {
+        Vec::from_iter(self.public_arguments().iter().map(|word| shell_word(word)))
     }
 }
 
@@ -316,7 +322,7 @@ impl Daemon for BackgroundWatcher<'_> {
         let mut arguments = vec!["-C".to_owned(), self.tree.display().to_string()];
         arguments.extend(command.words().iter().map(ToString::to_string));
         arguments.push("--detached".to_owned());
-        arguments.extend_from_slice(&self.options.arguments);
+        arguments.extend(self.options.public_arguments());
         Unit {
             name: self.unit_name(),
             label: format!("git-quorum.team.{}", self.id),

@@ -142,7 +142,7 @@ fn sign_first_move(writer: &mut Writer, request: &AcknowledgeMove, reason: &str)
     let charter = session.loaded.tally.charter_in_force();
     // The notice can name a start that only this clone knows so far.
     let unsigned = session.unsigned(writer.member())?;
-    writer.announce_statements(&[notice.on(charter)]);
+    writer.announce_statements(&[notice.on(charter)], |_, _| Vec::new());
     for seen in unsigned {
         if matches!(seen, Seen::Start(_)) {
             writer.append_uncounted(seen.on(charter))?;

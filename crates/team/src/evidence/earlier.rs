@@ -104,6 +104,7 @@ impl Predecessor {
             Err(_) => return Ok(None),
         };
         let session = Session {
+            reader: None,
             backend: backend::of(&later.repo)?,
             repo: later.repo.clone(),
             loaded,

@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 use git_quorum_repository::repo::Repo;
 
 use crate::Result;
-use crate::runtime::jobs::ci::TOKEN_FILE_KEY;
 use crate::runtime::jobs::{RunOptions, Surroundings, WorkingTrees};
+use crate::session::settings_record::TestSettings;
 pub use installation::{Installation, find_program};
 pub use notifier::Notifier;
 pub use words::Words;
@@ -110,7 +110,7 @@ pub fn secrets_of_clone(repo: &Repo) -> Result<Vec<PathBuf>> {
         paths.extend(repo.git_dir().parent().map(Path::to_owned));
     }
     paths.extend(repo.config_path("quorum.key")?);
-    paths.extend(repo.config_path(TOKEN_FILE_KEY)?);
+    paths.extend(TestSettings::of(repo)?.token_file(repo)?);
     Ok(paths)
 }
 

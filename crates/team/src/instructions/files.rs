@@ -36,6 +36,9 @@ const CLAUDE: [&str; 3] = ["CLAUDE.md", ".claude/CLAUDE.md", "CLAUDE.local.md"];
 /// Codex reads this file in place of `AGENTS.md`.
 const OVERRIDE: &str = "AGENTS.override.md";
 
+/// Gemini CLI reads only this file, unless a setting names another one.
+const GEMINI: &str = "GEMINI.md";
+
 /// Codex reads only this many bytes of a file.
 const READ_BYTES: usize = 32 * 1024;
 
@@ -138,25 +141,8 @@ fn committed(objects: &Objects, commit: Oid, name: &str) -> Result<Option<(Strin
 pub fn commit(repo: &Repo, guidance: Guidance<'_>, parent: Oid) -> Result<(Oid, Instructed)> {
     let line = guidance.line();
     let objects = repo.objects()?;
-    let mut trees = Vec::from_iter(repo.checked_out()?.into_values());
-    trees.push(repo.work_dir().to_owned());
-    let mut changed = BTreeMap::new();
-    for name in INSTRUCTION_FILES {
-        if let Some((path, old)) = committed(&objects, parent, name)? {
-            changed.extend(with_line(name, &old, &line).map(|new| (path, new)));
-        }
-    }
-    // Git overwrites an ignored file when it checks out a commit that has the same path.
-    let is_there = |tree: &PathBuf| tree.join(AGENTS).symlink_metadata().is_ok();
-    let is_tracked = match repo.read(guidance.branch)? {
-        // Her branch can be ahead of the forge, with the commit of an earlier `start`.
-        Some(own) => objects.entry_at(own, AGENTS.as_bytes())?.is_some(),
-        None => false,
-    };
-    let is_hers = !is_tracked && trees.iter().any(is_there);
-    if !is_hers && objects.entry_at(parent, AGENTS.as_bytes())?.is_none() {
-        changed.extend(with_line(AGENTS, b"", &line).map(|new| (AGENTS.to_owned(), new)));
-    }
+    let mut changed = edits(repo, &objects, guidance.branch, &line, parent)?;
+    let problems = problems(repo, &objects, parent, &changed)?;
     let subject = if changed.is_empty() {
         "Name the project's ledger"
     } else {
@@ -175,7 +161,7 @@ pub fn commit(repo: &Repo, guidance: Guidance<'_>, parent: Oid) -> Result<(Oid, 
         commit = repo.commit_files(parent, &changed, &instructed.subject)?;
     }
     let notes = &mut instructed.notes;
-    for problem in problems(repo, &objects, commit)? {
+    for problem in problems {
         notes.push(Note::Install(format!(
             "{problem}. Add this line where your agents read it: {line}"
         )));
@@ -188,14 +174,57 @@ pub fn commit(repo: &Repo, guidance: Guidance<'_>, parent: Oid) -> Result<(Oid, 
     Ok((commit, instructed))
 }
 
-/// Says which agents will not read the line, once the clone has a commit.
-fn problems(repo: &Repo, objects: &Objects, commit: Oid) -> Result<Vec<String>> {
+/// Returns the files that [`commit`] would edit for a team, and which agents would not read the line.
+pub fn preview(repo: &Repo, branch: &str, parent: Oid) -> Result<(Vec<String>, Vec<String>)> {
+    let objects = repo.objects()?;
+    let changed = edits(
+        repo,
+        &objects,
+        branch,
+        &line(RefName::shorten(branch)),
+        parent,
+    )?;
+    let problems = problems(repo, &objects, parent, &changed)?;
+    Ok((changed.into_keys().collect(), problems))
+}
+
+/// The new content of files, by their paths.
+type Edits = BTreeMap<String, Vec<u8>>;
+
+fn edits(repo: &Repo, objects: &Objects, branch: &str, line: &str, parent: Oid) -> Result<Edits> {
+    let mut trees = Vec::from_iter(repo.checked_out()?.into_values());
+    trees.push(repo.work_dir().to_owned());
+    let mut changed = BTreeMap::new();
+    for name in INSTRUCTION_FILES {
+        if let Some((path, old)) = committed(objects, parent, name)? {
+            changed.extend(with_line(name, &old, line).map(|new| (path, new)));
+        }
+    }
+    // Git overwrites an ignored file when it checks out a commit that has the same path.
+    let is_there = |tree: &PathBuf| tree.join(AGENTS).symlink_metadata().is_ok();
+    let is_tracked = match repo.read(branch)? {
+        // Her branch can be ahead of the forge, with the commit of an earlier `start`.
+        Some(own) => objects.entry_at(own, AGENTS.as_bytes())?.is_some(),
+        None => false,
+    };
+    let is_hers = !is_tracked && trees.iter().any(is_there);
+    if !is_hers && objects.entry_at(parent, AGENTS.as_bytes())?.is_none() {
+        changed.extend(with_line(AGENTS, b"", line).map(|new| (AGENTS.to_owned(), new)));
+    }
+    Ok(changed)
+}
+
+/// Says which agents will not read the line, once the clone has `parent` with these edits.
+fn problems(repo: &Repo, objects: &Objects, parent: Oid, edits: &Edits) -> Result<Vec<String>> {
     let mut has_lines = BTreeMap::new();
     let top = repo.work_dir();
-    for name in [AGENTS, OVERRIDE].into_iter().chain(CLAUDE) {
+    for name in [AGENTS, OVERRIDE, GEMINI].into_iter().chain(CLAUDE) {
         let file = top.join(name);
-        match committed(objects, commit, name)? {
-            Some((_, text)) => has_lines.insert(name, has_line(name, &text)),
+        match committed(objects, parent, name)? {
+            Some((path, text)) => {
+                has_lines.insert(name, has_line(name, edits.get(&path).unwrap_or(&text)))
+            }
+            None if edits.contains_key(name) => has_lines.insert(name, true),
             // A file that cannot be read has no line for an agent either.
             None if file.is_file() => {
                 let text = read_bytes(&file, 1 << 20).unwrap_or_default();
@@ -207,6 +236,10 @@ fn problems(repo: &Repo, objects: &Objects, commit: Oid) -> Result<Vec<String>> 
     let mut problems = Vec::new();
     if has_lines.remove(OVERRIDE) == Some(false) {
         problems.push(format!("Codex reads no {AGENTS} beside {OVERRIDE}"));
+    }
+    let uses_gemini = top.join(".gemini").is_dir();
+    if !has_lines.remove(GEMINI).unwrap_or(!uses_gemini) {
+        problems.push(format!("Gemini CLI reads {GEMINI}, and no {AGENTS}"));
     }
     if has_lines.remove(AGENTS) != Some(true) {
         problems.push(format!(

@@ -12,11 +12,13 @@ use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::signer::Signer;
-use git_quorum_repository::store::find_ledgers;
+use git_quorum_repository::store::{Trust, find_ledgers, load};
 use serde::{Deserialize, Serialize};
 
+use super::own_key::OwnKey;
 use super::settings::configured_owner;
 use super::{Session, pinned_ledger};
+use crate::approver::is_approver;
 use crate::file::{create_private_directory, directory_of, json_line, remove_if_present, replace};
 use crate::{Code, Context, Error, Result};
 
@@ -52,15 +54,53 @@ impl Agreement {
             })
     }
 
+    /// Returns what stands in for a missing record, as after a move of the clone: its ledger has an
+    /// approver whose locked key is on this machine.
+    fn implied(repo: &Repo, context: &Context) -> Result<Option<Self>> {
+        let Some(file) = file_of(repo.git_dir(), context) else {
+            return Ok(None);
+        };
+        if !is_guarded(repo)? {
+            return Ok(None);
+        }
+        // The pin is no evidence, because an agent can remove it.
+        for ledger in find_ledgers(repo)? {
+            // A ledger that cannot be read names nobody, and must stay removable.
+            let Ok(loaded) = load(repo, ledger, Trust::Cache) else {
+                continue;
+            };
+            let Some(charter) = loaded.charter() else {
+                continue;
+            };
+            for member in charter.members() {
+                if is_approver(charter, &member.name)
+                    && OwnKey::locked(repo, context, member.key)?.is_some()
+                {
+                    let record = Record {
+                        clone: repo.git_dir().to_owned(),
+                        ledger,
+                        member: member.name.clone(),
+                    };
+                    return Ok(Some(Self { file, record }));
+                }
+            }
+        }
+        Ok(None)
+    }
+
     /// Asks the person before her clone gives up its ledger. `action` completes "Do you want to".
-    /// Returns `None` if the clone has no record, or if the record names the `next` ledger.
+    /// Returns `None` if nobody has agreed to a ledger here, or if she has agreed to the `next` one.
     pub(crate) fn confirm(
         repo: &Repo,
         context: &Context,
         next: Option<EntryId>,
         action: &str,
     ) -> Result<Option<Self>> {
-        let Some(agreement) = Self::of(repo, context) else {
+        let known = match Self::of(repo, context) {
+            Some(recorded) => Some(recorded),
+            None => Self::implied(repo, context)?,
+        };
+        let Some(agreement) = known else {
             return Ok(None);
         };
         let Record { ledger, member, .. } = &agreement.record;
@@ -169,8 +209,7 @@ fn record_first(
     ledger: EntryId,
     member: &MemberName,
 ) -> Result<()> {
-    // `start` and `stop` guard the ledger of a panel themselves.
-    if repo.is_bare() || configured_owner(repo)?.is_some() {
+    if !is_guarded(repo)? {
         return Ok(());
     }
     let Some(file) = file_of(repo.git_dir(), context) else {
@@ -187,6 +226,11 @@ fn record_first(
     let agreement = Agreement { file, record };
     agreement.save()?;
     agreement.forget_former_places()
+}
+
+/// `start` and `stop` guard the ledger of a panel themselves.
+fn is_guarded(repo: &Repo) -> Result<bool> {
+    Ok(!repo.is_bare() && configured_owner(repo)?.is_none())
 }
 
 /// Fails if the clone has a ledger other than the one that its person has agreed to.

@@ -10,7 +10,7 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::repo::Repo;
-use git_quorum_repository::signer::{Signer, SignerError, read_public};
+use git_quorum_repository::signer::{Signer, SignerError, read_public, state};
 use git_quorum_repository::store::charter_in_force;
 
 use super::backend;
@@ -213,6 +213,19 @@ impl Identity {
         }
     }
 
+    /// Returns the one directory outside the clone's files to which the member writes when it signs.
+    pub fn sign_state_directory(&self, session: &Session, context: &Context) -> Result<PathBuf> {
+        let Some(member) = session.charter()?.1.member(&self.member) else {
+            return Err(not_a_member(&session.loaded.tally, &self.member, None));
+        };
+        let root = self.sign_state_root(&session.repo, context)?;
+        Ok(state::directory(
+            &root,
+            session.ledger(),
+            *member.key.bytes(),
+        ))
+    }
+
     fn has_key_in(&self, directory: &Path) -> bool {
         let Some(NamedKey::Asked(key) | NamedKey::Configured(key)) = &self.key else {
             return false;
@@ -318,7 +331,7 @@ pub fn owner_signer(path: &Path, context: &Context) -> Result<Signer> {
 }
 
 /// Agents can read variables and files, so those give no passphrase where agents work.
-fn only_at_terminal(context: &Context) -> Context {
+pub(super) fn only_at_terminal(context: &Context) -> Context {
     Context {
         passphrase: Arc::new(context.passphrase.terminal_only()),
         ..context.clone()

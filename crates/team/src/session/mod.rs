@@ -29,6 +29,7 @@ pub mod remote_choice;
 mod seen;
 pub mod service;
 pub mod settings;
+pub mod settings_record;
 pub mod speaker;
 pub mod test_queue;
 pub mod test_settings;
@@ -45,7 +46,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use git_quorum_audit::{known_values, missing_entry};
-use git_quorum_core::charter::{Charter, RefName};
+use git_quorum_core::charter::{Charter, MemberName, RefName};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::consensus::landing::furthest;
 use git_quorum_core::id::{EntryId, IdError, Oid};
@@ -83,6 +84,8 @@ pub struct Session {
     pub pinned: bool,
     /// What the caller should know beside the result.
     pub notes: Vec<Note>,
+    /// The member whose view a command shows, if that is not the one of this working tree.
+    pub reader: Option<MemberName>,
     pub(crate) clock: Arc<dyn Clock>,
     /// What differs if the user's own panel keeps the ledger.
     pub(crate) backend: Box<dyn Backend>,
@@ -228,6 +231,7 @@ impl Session {
             loaded,
             pinned: pin.is_some(),
             notes,
+            reader: None,
             clock: context.clock.clone(),
         })
     }

@@ -6,6 +6,7 @@ use git_quorum_core::charter::PublicKey;
 use git_quorum_core::id::LedgerNonce;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::Repo;
+use git_quorum_repository::signer::{PassphraseSource, Signer, SignerError};
 
 use crate::error::{Result, path_setting};
 use crate::{Context, public_key};
@@ -54,6 +55,26 @@ impl OwnKey {
             }
         }
         Ok(Self::all(context).find(|key| key.public == public))
+    }
+
+    /// The same for a key that opens only with a passphrase.
+    pub(super) fn locked(
+        repo: &Repo,
+        context: &Context,
+        public: PublicKey,
+    ) -> Result<Option<Self>> {
+        Ok(match Self::locate(repo, context, public)? {
+            Some(key) if !needs_agent(&key.file) && key.has_passphrase()? => Some(key),
+            _ => None,
+        })
+    }
+
+    pub(super) fn has_passphrase(&self) -> Result<bool> {
+        match Signer::from_file(&self.file, &PassphraseSource::none()) {
+            Err(SignerError::NoPassphrase { .. }) => Ok(true),
+            Err(error) => Err(error.into()),
+            Ok(_) => Ok(false),
+        }
     }
 
     /// Returns the private keys that `join --request` and `team new` have made for this user.

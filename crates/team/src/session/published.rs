@@ -108,6 +108,7 @@ impl Geneses {
             // A repository has one snapshot, which belongs to the ledger that it follows.
             let loaded = load(repo, id, Trust::Nothing)?;
             let mut session = Session {
+                reader: None,
                 backend: backend::of(repo)?,
                 repo: repo.clone(),
                 loaded,

@@ -1,6 +1,7 @@
 //! Where a clone records who works in it.
 
 use git_quorum_core::charter::MemberName;
+use git_quorum_gate::settings::AUTHOR_KEY;
 use git_quorum_repository::repo::Repo;
 
 use crate::{Result, parse_name};
@@ -10,9 +11,6 @@ pub const MEMBER_KEY: &str = "quorum.member";
 
 /// The setting that names the owner.
 pub const OWNER_SETTING: &str = "quorum.owner";
-
-/// The setting in which `team new` records the implied author.
-pub(crate) const AUTHOR_KEY: &str = "quorum.team.author";
 
 /// The setting in which `team new` records the directory of its keys.
 pub(crate) const TEAM_KEYS: &str = "quorum.team.keys";

@@ -9,7 +9,6 @@ use git_quorum_core::charter::{Charter, MemberName};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::shell_path;
 use git_quorum_repository::repo::Repo;
-use git_quorum_repository::signer::{PassphraseSource, Signer, SignerError};
 use git_quorum_repository::wording::with_and;
 
 use super::Session;
@@ -17,7 +16,7 @@ use super::own_key::OwnKey;
 use super::settings::{
     MEMBER_KEY, TEAM_KEYS, configured_member, configured_owner, directory_setting, team_author,
 };
-use crate::approver::approvers;
+use crate::approver::{approvers, only_proposes};
 use crate::{Code, Context, Error, Result, WriteOptions, parse_name};
 
 /// Returns that author if it speaks in this working tree.
@@ -71,22 +70,37 @@ pub(crate) fn has_key_here(session: &Session, name: &MemberName) -> bool {
         || matches!(team_key(&session.repo, name), Ok(Some(_)))
 }
 
-/// Returns whether every member works in this clone, in any of its working trees.
-pub(super) fn all_work_here(session: &Session) -> Result<bool> {
+/// Returns whether a member works in this clone, in any of its working trees.
+fn works_here(session: &Session, name: &MemberName) -> Result<bool> {
     let repo = &session.repo;
+    // `team new --clones` makes all keys here too.
+    Ok(match repo.config(&directory_setting(name))? {
+        Some(directory) => repo
+            .working_tree_at(directory.as_ref())?
+            .is_some_and(|tree| tree.quorum_dir() == repo.quorum_dir()),
+        None => has_key_here(session, name),
+    })
+}
+
+/// Returns whether every member works in this clone.
+pub(super) fn all_work_here(session: &Session) -> Result<bool> {
     for member in session.charter()?.1.members() {
-        // `team new --clones` makes all keys here too.
-        let is_here = match repo.config(&directory_setting(&member.name))? {
-            Some(directory) => repo
-                .working_tree_at(directory.as_ref())?
-                .is_some_and(|tree| tree.quorum_dir() == repo.quorum_dir()),
-            None => has_key_here(session, &member.name),
-        };
-        if !is_here {
+        if !works_here(session, &member.name)? {
             return Ok(false);
         }
     }
     Ok(true)
+}
+
+/// Returns whether a member who only proposes works in this clone.
+pub(super) fn has_author_here(session: &Session) -> Result<bool> {
+    let (_, charter) = session.charter()?;
+    for member in charter.members() {
+        if only_proposes(charter, &member.name) && works_here(session, &member.name)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Returns the approvers and the owner who work in this clone, beside its agents and its watchers.
@@ -115,12 +129,26 @@ pub fn readers(session: &Session) -> Result<Vec<MemberName>> {
 impl Session {
     /// The member who speaks in this working tree. `None` for an observer.
     pub fn member(&self) -> Result<Option<MemberName>> {
+        if self.reader.is_some() {
+            return Ok(self.reader.clone());
+        }
         if let Some(author) = implied_author(&self.repo)? {
             return Ok(may_imply_author(self.charter()?.1).then_some(author));
         }
         configured_member(&self.repo)?
             .map(|name| parse_name(&name))
             .transpose()
+    }
+
+    /// Returns the approver who shares this working tree with her agents. `None` if it has a member of
+    /// its own, or if the team has several approvers.
+    pub fn person_beside_agents(&self) -> Result<Option<MemberName>> {
+        if implied_author(&self.repo)?.is_some()
+            && let [only] = *approvers(self.charter()?.1)
+        {
+            return Ok(Some(only.clone()));
+        }
+        Ok(None)
     }
 
     /// Returns the options for something that only an approver can do. In a working tree without a
@@ -161,7 +189,7 @@ impl Session {
                 );
             }
         };
-        if !has_passphrase(key)? {
+        if !key.has_passphrase()? {
             return Err(lacks_passphrase(&self.repo, name, key)?);
         }
         Ok(WriteOptions {
@@ -187,18 +215,10 @@ impl Session {
         let Some(key) = OwnKey::locate(&self.repo, context, member.key)? else {
             return Ok(None);
         };
-        if !has_passphrase(&key)? && implied_author(&self.repo)?.is_none() {
+        if !key.has_passphrase()? && implied_author(&self.repo)?.is_none() {
             return Err(lacks_passphrase(&self.repo, name, &key)?);
         }
         Ok(Some(key.file))
-    }
-}
-
-fn has_passphrase(key: &OwnKey) -> Result<bool> {
-    match Signer::from_file(&key.file, &PassphraseSource::none()) {
-        Err(SignerError::NoPassphrase { .. }) => Ok(true),
-        Err(error) => Err(error.into()),
-        Ok(_) => Ok(false),
     }
 }
 

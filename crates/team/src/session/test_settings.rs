@@ -6,21 +6,13 @@ use std::path::PathBuf;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
-use git_quorum_repository::repo::{RUNNER, Repo};
+use git_quorum_repository::repo::Repo;
 use serde::{Deserialize, Serialize};
 
+use super::settings_record::{Setting, TestSettings};
 use super::watch_mark::file_of;
 use crate::error::{Error, Result};
 use crate::file::{json_line, replace};
-
-/// The setting with which a clone runs no proposed code unconfined, whatever approvals it has.
-pub const CONFINE_KEY: &str = "quorum.confine";
-
-/// The setting with which a user lets proposed code reach her keys.
-pub const UNCONFINED_KEY: &str = "quorum.unconfined";
-
-/// The setting with the further paths that confined commands may read.
-pub const READ_KEY: &str = "quorum.read";
 
 /// What keeps a watcher from testing approved code, and what its operator can do.
 pub const UNCONFINED_TESTS: &str = "This machine cannot confine tests, and fewer than a quorum approve \
@@ -39,9 +31,7 @@ pub(crate) fn has_approvals_of_quorum(tally: &Tally, id: EntryId) -> bool {
 
 /// The shell command that keeps proposed code away from the user's files. `None` if none is set.
 pub fn runner(repo: &Repo) -> Result<Option<String>> {
-    // After a final line break, the shell would run the arguments without the runner.
-    let setting = repo.config(RUNNER)?.map(|text| text.trim().to_owned());
-    Ok(setting.filter(|text| !text.is_empty()))
+    Ok(TestSettings::of(repo)?.runner().map(str::to_owned))
 }
 
 /// The options with which a member's watcher runs tests.
@@ -66,6 +56,21 @@ impl WatcherTests {
     /// watcher writes the file again.
     pub fn read(repo: &Repo, member: &MemberName) -> Option<Self> {
         serde_json::from_slice(&std::fs::read(path(repo, member)).ok()?).ok()
+    }
+
+    /// The same for running tests with these options. An author may have edited the file, so the
+    /// clone's record must have them too.
+    pub fn read_confirmed(repo: &Repo, member: &MemberName) -> Result<Option<Self>> {
+        let Some(mut tests) = Self::read(repo, member) else {
+            return Ok(None);
+        };
+        if let Some(recorded) = TestSettings::recorded(repo)? {
+            tests.is_warm &= recorded.has(&Setting::Warm);
+            tests
+                .environment
+                .retain(|given| recorded.has(&Setting::Variable(given.clone())));
+        }
+        Ok(Some(tests))
     }
 
     /// Saves the options in a file that only the user may read.
@@ -102,9 +107,9 @@ pub(crate) fn watcher_refuses(
         return false;
     };
     // This only chooses tasks. A setting that cannot be read stops the command of such a task.
-    let has_runner = matches!(runner(repo), Ok(Some(_)));
-    let is_on = |key| matches!(repo.is_on(key), Ok(true));
-    let is_waived = is_on(UNCONFINED_KEY) && !is_on(CONFINE_KEY);
+    let settings = TestSettings::of(repo).unwrap_or_default();
+    let has_runner = settings.runner().is_some();
+    let is_waived = settings.waives_confinement();
     if is_approved {
         return tests.is_unprotected && !(has_runner || is_waived || has_approvals_of_quorum);
     }

@@ -3,12 +3,14 @@
 //!
 //! Every signature of a [`Writer`] passes through here, after the action has made all its checks.
 
+use std::slice;
+
 use git_quorum_core::ledger::Statement;
 
 use super::agreed_ledger;
 use super::workspace::MemberClone;
 use super::writer::Writer;
-use crate::{Result, Terminal};
+use crate::{Result, Session, Terminal};
 
 impl Writer {
     /// Says what an action with several entries will sign. Without this, she reads the statements of
@@ -17,9 +19,23 @@ impl Writer {
         self.workspace_mut().announced = lines;
     }
 
-    /// The same for statements that are known already.
-    pub(crate) fn announce_statements(&mut self, statements: &[Statement]) {
-        self.announce(self.workspace().describe(statements));
+    /// The same for statements that are known already. Each is followed by its `warnings`, which are
+    /// computed only if somebody will read them.
+    pub(crate) fn announce_statements(
+        &mut self,
+        statements: &[Statement],
+        warnings: impl Fn(&Session, &Statement) -> Vec<String>,
+    ) {
+        let mut lines = Vec::new();
+        for statement in statements {
+            let described = self.workspace().describe(slice::from_ref(statement));
+            if !described.is_empty() {
+                lines.extend(described);
+                let found = warnings(self.session(), statement);
+                lines.extend(found.iter().map(|text| format!("    WARNING: {text}")));
+            }
+        }
+        self.announce(lines);
     }
 
     /// Returns the terminal of the person who runs this action.

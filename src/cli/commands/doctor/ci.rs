@@ -4,8 +4,9 @@ use git_quorum_core::charter::{Charter, CiNames, Condition};
 use git_quorum_core::id::Oid;
 use git_quorum_gate::doctor::{Finding, Status, Weight};
 use git_quorum_repository::wording::describe_ci;
-use git_quorum_team::runtime::jobs::ci::{TOKEN_FILE_KEY, token_file};
+use git_quorum_team::runtime::jobs::ci::token_file;
 use git_quorum_team::session::remote_choice::remote_for_ci;
+use git_quorum_team::session::settings_record::TOKEN_FILE_KEY;
 use git_quorum_team::{Error, Result, Retry, Session};
 
 use crate::cli::commands::ci_args::protected_commits;

@@ -1,7 +1,9 @@
 //! The hooks of a clone: reads what Git sends, and responds with a ruling.
 
+use std::io::IsTerminal as _;
 use std::path::Path;
 
+use git_quorum_core::charter::MemberName;
 use git_quorum_gate::clone::{
     PushTarget, StrangeLine, judge_merge, judge_push, judge_transaction, prepare_judgement, pushes,
     updates,
@@ -10,9 +12,9 @@ use git_quorum_gate::{NextCommand, Refusal};
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::repo::{PROPOSED_COMMIT, Repo};
 use git_quorum_repository::store::despite_damage;
-use git_quorum_team::Code;
+use git_quorum_team::{Code, Session};
 
-use crate::cli::{CommandResult, Failure, Reply};
+use crate::cli::{CommandResult, Failure, Reply, environment, shell};
 
 pub(crate) fn reference_transaction(args: &[std::ffi::OsString]) -> CommandResult {
     let updates = updates(&input()?).map_err(strange)?;
@@ -92,6 +94,24 @@ fn answer(judge: impl Fn(&Repo) -> Result<(), Refusal>) -> CommandResult {
         Some(next @ NextCommand::OnServer(_)) => hint.text += &format!("\n{next}"),
         None => {}
     }
+    let proposes = hint
+        .command
+        .as_ref()
+        .is_some_and(|line| line.contains("quorum propose"));
+    if proposes && let Some(person) = person_at_terminal(repo) {
+        hint.text +=
+            &format!("\nif you are {person}, and this is your own work, add --as {person}");
+    }
     let failure = Failure::refusal(refusal.code.code(), refusal.reason, String::new());
     Err(failure.with_next(Some(hint)))
+}
+
+/// Returns the approver who shares the clone with her agents, if a terminal of hers shows the refusal.
+fn person_at_terminal(repo: Repo) -> Option<MemberName> {
+    if !std::io::stderr().is_terminal() || environment::is_run_by_agent() {
+        return None;
+    }
+    // This only adds to the hint of another error.
+    let session = Session::open(repo, &shell::context()).ok()?;
+    session.person_beside_agents().ok()?
 }

@@ -7,8 +7,9 @@ use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::Result;
 use git_quorum_team::error::path_setting;
-use git_quorum_team::runtime::jobs::ci::{CI_EXPOSURE, TOKEN_FILE_KEY};
+use git_quorum_team::runtime::jobs::ci::CI_EXPOSURE;
 use git_quorum_team::session::remote_choice::remote_for_ci;
+use git_quorum_team::session::settings_record::TOKEN_FILE_KEY;
 use git_quorum_team::setup::team::Team;
 
 use crate::cli::forge_ci;

@@ -7,6 +7,7 @@ mod left_out;
 mod member_args;
 mod new;
 mod one_person;
+mod plan;
 mod protection;
 mod remove;
 mod test_advice;

@@ -15,6 +15,7 @@ use git_quorum_team::charter::warnings::open_points;
 use git_quorum_team::charter::workflow::parse_paths;
 use git_quorum_team::runtime::jobs::Protection;
 use git_quorum_team::session::own_key::OwnKey;
+use git_quorum_team::session::settings_record::{RecordUpdate, TestSettings, update_record};
 use git_quorum_team::setup::team::{
     Layout, NewTeam, StartingPoint, Team, check_new_team, new_team,
 };
@@ -28,13 +29,14 @@ use super::instructions::{steps, summary};
 use super::left_out::LeftOut;
 use super::member_args::Members;
 use super::one_person::{self, AGENT, BOX, NewlyMade};
-use super::protection;
 use super::test_advice::advice_on_tests;
+use super::{plan, protection};
 use crate::cli::approver_keys::{ApproverKeys, PassphraseArgs};
 use crate::cli::commands::ci_args::CiArgs;
 use crate::cli::commands::init::parse_version;
 use crate::cli::commands::install;
 use crate::cli::commands::policy_args::PolicyArgs;
+use crate::cli::commands::watch::earlier_options;
 use crate::cli::output::NextLine;
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::{ReadArgs, host};
@@ -274,9 +276,6 @@ fn make_team(repo: Repo, args: &NewArgs, layout: Layout) -> CommandResult {
     protection::record(&repo, &made.view, &prepared.protection)?;
     let session = Session::open(repo, &context)?;
     let (_, charter) = session.charter()?;
-    if charter.has_local_checks() {
-        protection::announce_tester(&session)?;
-    }
     if let Readiness::Red(text) = &prepared.readiness {
         made.notes.push(Note::ToDo(text.clone()));
     }
@@ -284,6 +283,13 @@ fn make_team(repo: Repo, args: &NewArgs, layout: Layout) -> CommandResult {
     if let Some(ci) = &prepared.ci {
         let notes = ci.save(&session.repo, &made.view)?;
         made.notes.extend(notes.into_iter().map(Note::ToDo));
+    }
+    let unpushed = plan::unpushed_commits(&session.repo, &prepared.start)?;
+    made.notes.extend(unpushed.map(Note::ToDo));
+    made.notes
+        .extend(record_settings(&session, &context, args, &keys)?);
+    if charter.has_local_checks() {
+        protection::announce_tester(&session)?;
     }
     let mut answer = made.map(|team| MadeTeam {
         elsewhere: request.elsewhere.into_iter().map(|it| it.name).collect(),
@@ -309,6 +315,24 @@ fn make_team(repo: Repo, args: &NewArgs, layout: Layout) -> CommandResult {
         _ => describe(&mut answer, &session, &prepared)?,
     };
     Ok(reply(answer, |_| text, never)?.showing_next(NextLine::InText))
+}
+
+/// Puts the settings with which the tests were tried into the record. Returns the notes.
+fn record_settings(
+    session: &Session,
+    context: &Context,
+    args: &NewArgs,
+    keys: &ApproverKeys,
+) -> Result<Vec<Note>> {
+    let update = RecordUpdate {
+        given: TestSettings::from_iter(args.read.settings()?),
+        earlier: earlier_options(&session.repo),
+        replaces_watcher: false,
+        accepts_git_settings: args.unconfined || args.token_file.is_some(),
+        // A repeated run has made no key, and an agent may have set anything since the first one.
+        is_agreed: keys.has_new_passphrase(),
+    };
+    Ok(update_record(session, context, &update)?.notes)
 }
 
 /// Returns the request without its tests.
@@ -408,7 +432,7 @@ fn prepare(
     if is_one_person {
         request.found_lists = one_person::find_lists(repo, request, &start)?;
         if !args.yes {
-            one_person::confirm_plan(repo, request, &start, &std::mem::take(&mut left_out))?;
+            plan::confirm(repo, request, &start, &std::mem::take(&mut left_out))?;
         }
     }
     Ok(Prepared {

@@ -4,19 +4,21 @@ use git_quorum_core::charter::{MemberName, PathPattern, RefName};
 use git_quorum_forge_types::GitAddress;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
-use git_quorum_repository::wording::with_and;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::workflow::parse_paths;
-use git_quorum_team::instructions::{FirstChange, propose_line};
+use git_quorum_team::file::create_private_directory;
+use git_quorum_team::instructions::{FirstChange, claude_sandbox, propose_line};
 use git_quorum_team::runtime::jobs::Protection;
 use git_quorum_team::setup::team::{NewTeam, StartingPoint, Team};
-use git_quorum_team::{Answer, Code, Context, Error, Note, Result, Session, parse_name};
+use git_quorum_team::{
+    Answer, Code, Context, Error, Identity, Note, Result, Session, WriteOptions, parse_name,
+};
 
 use super::first_tests::Readiness;
-use super::left_out::LeftOut;
 use super::test_advice::advice_on_tests;
 use crate::cli::commands::watch::start_for_new_team;
-use crate::cli::{Failure, shell, terminal};
+use crate::cli::run_options::host;
+use crate::cli::{Failure, shell};
 
 /// The member that tests, votes and lands.
 pub(super) const BOX: &str = "box";
@@ -87,50 +89,6 @@ pub(super) fn find_lists(
     parse_paths(&found)
 }
 
-/// Shows the plan, and fails unless she agrees.
-pub(super) fn confirm_plan(
-    repo: &Repo,
-    request: &NewTeam,
-    start: &StartingPoint,
-    left_out: &LeftOut,
-) -> Result<()> {
-    let branch = quote::line(RefName::shorten(start.branch.as_str()));
-    let mut lines = vec![format!(
-        "The plan: your agents propose changes, you approve them as {}, and a watcher on this machine \
-         tests them and lands them on {branch}.",
-        with_and(&request.approvers)
-    )];
-    lines.push(match &request.check {
-        Some(line) => format!("The tests are: {}", quote::line(line)),
-        None => "No tests were found, so none are required. --check COMMAND names some.".to_owned(),
-    });
-    lines.extend(left_out.in_plan());
-    for list in &request.found_lists {
-        lines.push(format!(
-            "If two changes add to {list} at one place, both additions stay."
-        ));
-    }
-    let protects_tags = request
-        .protect
-        .iter()
-        .any(|it| it.as_str().starts_with("refs/tags/"));
-    if !protects_tags && !repo.list(&["refs/tags/"])?.is_empty() {
-        lines.push(
-            "Tags stay free. To protect releases too, add --protect 'refs/tags/*'.".to_owned(),
-        );
-    }
-    lines.push(format!(
-        "A first change adds one line to AGENTS.md, and to CLAUDE.md if {branch} has one. You approve \
-         it now."
-    ));
-    terminal::tell(&lines.join("\n  "));
-    if terminal::confirm("Go on?")? {
-        return Ok(());
-    }
-    let hint = "`git quorum team new -h` lists the options that change the plan";
-    Err(Error::new(Code::NotConfirmed, "Nothing was created.").hint(hint))
-}
-
 /// A team that exists, with what its set-up has found.
 pub(super) struct NewlyMade<'a> {
     pub session: &'a Session,
@@ -194,6 +152,37 @@ impl NewlyMade<'_> {
         )
     }
 
+    /// Says what an agent's sandbox must allow, and tells Claude Code's if that is in use.
+    fn open_sandbox(&self, context: &Context) -> Result<Vec<String>> {
+        let repo = &self.session.repo;
+        let author = Identity::resolve(repo, &WriteOptions::default())?;
+        let directory = author.sign_state_directory(self.session, context)?;
+        // A sandbox cannot open a directory that does not exist yet.
+        create_private_directory(&directory)?;
+        let remote = self.start.remote.as_ref();
+        let address = remote.map(|name| repo.fetch_address(name)).transpose()?;
+        let server = address
+            .as_deref()
+            .and_then(|text| GitAddress::parse(text).host());
+        let mut lines = vec![format!(
+            "An agent's sandbox must be able to write {} and {}{}. Keep config and hooks/ in the first \
+             one read-only, or the agent can run commands outside.",
+            quote::path(repo.git_dir()),
+            quote::path(&directory),
+            server.map_or(String::new(), |name| format!(
+                ", and to reach {}",
+                quote::line(name)
+            ))
+        )];
+        if claude_sandbox::is_in_use(repo, &host(false)?) {
+            lines.push(match claude_sandbox::allow(repo, &directory, server) {
+                Ok(()) => format!("Claude Code has that now, in {}.", claude_sandbox::SETTINGS),
+                Err(error) => format!("Claude Code's settings stay as they are. {}", error.message),
+            });
+        }
+        Ok(lines)
+    }
+
     /// Says what is enforced where.
     fn what_holds(&self, context: &Context) -> Result<Vec<String>> {
         let mut lines =
@@ -206,11 +195,7 @@ impl NewlyMade<'_> {
                          under your account.";
             lines.push(hooks.to_owned());
         }
-        lines.push(format!(
-            "An agent's sandbox must be able to write {} and {}.",
-            quote::path(self.session.repo.git_dir()),
-            quote::path(context.sign_state_root()?)
-        ));
+        lines.extend(self.open_sandbox(context)?);
         if let Some(remote) = &self.start.remote {
             let address = self.session.repo.fetch_address(remote)?;
             lines.push(match GitAddress::parse(&address).local_path() {

@@ -3,8 +3,9 @@
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::runtime::jobs::{Confine, Protection, Protector, USE_RUNNER};
 use git_quorum_team::session::settings::team_author;
+use git_quorum_team::session::settings_record::UNCONFINED_KEY;
 use git_quorum_team::session::speaker::team_key;
-use git_quorum_team::session::test_settings::{UNCONFINED_KEY, WatcherTests};
+use git_quorum_team::session::test_settings::WatcherTests;
 use git_quorum_team::setup::team::Team;
 use git_quorum_team::{Code, Error, Result, Session};
 

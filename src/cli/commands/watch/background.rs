@@ -129,11 +129,18 @@ fn variables_to_record(host: &Host, repo: &Repo) -> Result<BTreeMap<String, Stri
     Ok(recorded)
 }
 
+/// Returns the options with which the clone's watcher in the background was last started.
+pub(super) fn remembered(repo: &Repo) -> Result<WatchOptions> {
+    let host = host(false)?;
+    let watcher = BackgroundWatcher::last_of(repo, &environment::data_directory()?, &host);
+    WatchOptions::of_arguments(&watcher.remembered_options()?.arguments)
+}
+
 /// Returns the shell that has started the watcher in the background, as far as tests see it.
 pub(super) fn recorded_shell(repo: &Repo) -> Result<Host> {
     let own = host(false)?;
     let watcher = BackgroundWatcher::of(repo, &environment::data_directory()?, &own);
-    // The unit has all options, so a file that is damaged or has no variables stops nothing.
+    // The unit has the usual variables, so a file that is damaged or has none stops nothing.
     match watcher.remembered_options().map(|it| it.test_variables) {
         Ok(Some(recorded)) => {
             let variables = recorded.into_iter().map(|it| (it.0.into(), it.1.into()));

@@ -2,6 +2,8 @@
 //! each thing that happens. `git quorum team watch` runs the same code with other defaults.
 
 mod background;
+mod caretaker;
+mod confirmed;
 mod event;
 mod first_run;
 mod joining;
@@ -16,10 +18,11 @@ use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::WatchCommand;
 use git_quorum_team::changes::standing::reader::LANDING_ACCOUNT_KEY;
 use git_quorum_team::host::Host;
-use git_quorum_team::runtime::jobs::ci::{CI_EXPOSURE, TOKEN_FILE_KEY, token_file};
+use git_quorum_team::runtime::jobs::ci::{CI_EXPOSURE, token_file};
 use git_quorum_team::runtime::jobs::{Confine, Protection};
 use git_quorum_team::runtime::shared_polls::SharedPolls;
 use git_quorum_team::runtime::watch::WatchedEvent;
+use git_quorum_team::session::settings_record::{TOKEN_FILE_KEY, apart_from_authors};
 use git_quorum_team::session::test_settings::UNCONFINED_TESTS;
 use git_quorum_team::session::watch_report::record_end;
 use git_quorum_team::{Code, Note, Result, Session};
@@ -27,9 +30,10 @@ use git_quorum_team::{Code, Note, Result, Session};
 use crate::cli::output::note_if_possible;
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure, Reply, shell};
+use crate::cli::{CommandResult, Failure, Reply, notes, shell};
 pub(super) use background::Summary;
 pub(in crate::cli) use background::wait_for_clone;
+pub(super) use confirmed::earlier_options;
 pub(super) use event::{TaskEvent, TeamEvent, WaitingEvent, WithdrawnEvent};
 pub(super) use options::WatchOptions;
 use subject::{bookmark_name, describe};
@@ -120,7 +124,11 @@ pub(super) fn start_for_new_team(repo: &Repo) -> std::result::Result<Vec<Note>, 
 
 fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> CommandResult {
     options.key = options.key.as_deref().map(shell::absolute).transpose()?;
-    let notifier = options.notifier(repo)?;
+    options.notify_command()?;
+    if options.detached && !options.environment.is_empty() {
+        // The arguments have only the names of the variables.
+        options.environment = background::remembered(repo)?.environment;
+    }
     let subjects = joining::join_and_find(command, &options, repo)?;
     if !subjects.iter().all(|it| it.is_in(repo)) {
         options.key = None;
@@ -147,6 +155,9 @@ fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> Comma
             options.keep_confining(&shell, &tree)?;
         }
     }
+    let unconfirmed = confirmed::apply_record(command, &mut options, repo, &subjects)?;
+    let repo = &apart_from_authors(repo.clone())?;
+    let notifier = options.notifier(repo)?;
     let is_team = command == WatchCommand::TeamWatch;
     let mut exposure = None;
     if (is_team || (options.checks && options.background)) && !shell::is_json() {
@@ -156,7 +167,11 @@ fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> Comma
         first_run::try_checks(&options, &shell, repo, &subjects);
     }
     if options.background {
-        return background::start(command, &options, repo, &subjects, exposure);
+        let started = background::start(command, &options, repo, &subjects, exposure)?;
+        return Ok(started.with_notes(Vec::from_iter(unconfirmed.iter().map(notes::describe))));
+    }
+    for note in &unconfirmed {
+        note_if_possible(notes::describe(note));
     }
     if let Some(exposure) = exposure {
         note_if_possible(exposure);

@@ -4,14 +4,15 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use clap::{Args as _, FromArgMatches as _};
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::{WatchCommand, WatcherOptions};
 use git_quorum_team::host::{Host, Notifier, Words};
 use git_quorum_team::runtime::jobs::{Checker, Confine, Launcher};
-use git_quorum_team::session::test_settings::CONFINE_KEY;
+use git_quorum_team::session::settings_record::{CONFINE_KEY, Setting, TestSettings};
 use git_quorum_team::session::watch_mark::{Mark, is_watching};
-use git_quorum_team::{Code, Result, WriteOptions};
+use git_quorum_team::{Code, Error, Result, WriteOptions};
 
 use crate::cli::confining::ConfineArgs;
 use crate::cli::run_options::{ReadArgs, RunArgs, TIMEOUT, host};
@@ -62,9 +63,10 @@ pub(in crate::cli::commands) struct WatchOptions {
     pub once: bool,
     #[command(flatten)]
     pub confine: ConfineArgs,
-    /// A variable for the checks, as in `git quorum check`. Repeat for each.
+    /// A variable for the checks, as in `git quorum check`. Repeat for each. In the foreground, give a
+    /// secret by its name alone, because every user can read the arguments of a process.
     #[arg(long = "env", value_name = "NAME[=VALUE]")]
-    environment: Vec<OsString>,
+    pub environment: Vec<OsString>,
     /// How many seconds each check may run.
     #[arg(long, value_name = "SECONDS", default_value_t = TIMEOUT)]
     check_timeout: u64,
@@ -77,6 +79,11 @@ pub(in crate::cli::commands) struct WatchOptions {
     /// files. Broken code can then pass, if your build tool fails to notice an edit.
     #[arg(long)]
     warm: bool,
+    /// Confirm the clone's Git settings for tests, such as quorum.runner. A tester that shares its
+    /// clone with an author needs that. If an approver's key has a passphrase, she confirms them on a
+    /// terminal instead.
+    #[arg(long)]
+    pub accept_settings: bool,
     /// Do not try the checks on the protected branch first. That happens if their commands or variables
     /// are new, except with --once.
     #[arg(long)]
@@ -107,6 +114,50 @@ impl WatchOptions {
             check_timeout: TIMEOUT,
             jobs: JOBS,
             ..Self::default()
+        }
+    }
+
+    /// Parses what [`Self::for_background`] has written.
+    pub(super) fn of_arguments(arguments: &[String]) -> Result<Self> {
+        let parser = Self::augment_args(clap::Command::new("watch").no_binary_name(true));
+        let parsed = parser
+            .try_get_matches_from(arguments)
+            .and_then(|matches| Self::from_arg_matches(&matches));
+        // The words of the parser could quote a secret.
+        parsed.map_err(|_| {
+            let message = "This program does not know the options of the clone's last watcher.";
+            Error::new(Code::BadConfig, message).hint("repeat the command with its options")
+        })
+    }
+
+    /// Returns the options that belong in the record of settings.
+    pub(super) fn settings(&self) -> Vec<Setting> {
+        let mut settings = Vec::from_iter(self.notify.clone().map(Setting::Notify));
+        if self.confine.choice() == Confine::Never {
+            settings.push(Setting::UnconfinedWatcher);
+        }
+        if self.warm {
+            settings.push(Setting::Warm);
+        }
+        for variable in &self.environment {
+            settings.push(Setting::Variable(variable.to_string_lossy().into_owned()));
+        }
+        settings
+    }
+
+    /// Replaces those options by the `recorded` ones.
+    pub(super) fn replace_settings(&mut self, recorded: &TestSettings) {
+        self.confine
+            .set_unconfined(recorded.has(&Setting::UnconfinedWatcher));
+        self.warm = recorded.has(&Setting::Warm);
+        self.notify = None;
+        self.environment.clear();
+        for setting in recorded.iter() {
+            match setting {
+                Setting::Notify(line) => self.notify = Some(line.clone()),
+                Setting::Variable(given) => self.environment.push(given.into()),
+                _ => {}
+            }
         }
     }
 
@@ -165,14 +216,19 @@ impl WatchOptions {
             .reading_ci(forge_ci::connect))
     }
 
+    /// Returns the words of `--notify`.
+    pub(super) fn notify_command(&self) -> std::result::Result<Option<Words>, Failure> {
+        let parsed = self.notify.as_deref().map(str::parse).transpose();
+        parsed.map_err(|why| {
+            Failure::of_code(Code::Usage, format!("--notify: {why}.")).hint("correct the command")
+        })
+    }
+
     /// Starts the thread for `--notify`. The command runs at the top of the working tree.
     pub(super) fn notifier(&self, repo: &Repo) -> std::result::Result<Option<Notifier>, Failure> {
-        let Some(line) = &self.notify else {
+        let Some(words) = self.notify_command()? else {
             return Ok(None);
         };
-        let words: Words = line.parse().map_err(|why| {
-            Failure::of_code(Code::Usage, format!("--notify: {why}.")).hint("correct the command")
-        })?;
         let directory = repo.work_dir().to_owned();
         Ok(Some(Notifier::start(&words, directory, &host(false)?)?))
     }

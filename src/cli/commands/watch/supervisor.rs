@@ -16,10 +16,12 @@ use git_quorum_team::runtime::bookmark::Bookmark;
 use git_quorum_team::runtime::member_loop::{WATCHER_BACKOFF, ends_watching};
 use git_quorum_team::runtime::shared_polls::SharedPolls;
 use git_quorum_team::runtime::watch::{Duties, Found, Watched, WatchedEvent, watch_in_full};
+use git_quorum_team::session::settings_record::apart_from_authors;
 use git_quorum_team::setup::team::MemberDirectory;
 use git_quorum_team::{Code, Error, Identity, Note};
 use serde::Serialize;
 
+use super::caretaker::Caretaker;
 use super::event::{TaskEvent, TeamEvent, WaitingEvent, WithdrawnEvent, text_of};
 use super::journal::is_journal;
 use super::options::WatchOptions;
@@ -80,6 +82,7 @@ impl Supervisor<'_> {
             events: 0,
             failure: None,
         };
+        let mut caretaker = Caretaker::new(self.options, repo);
         let (sender, reports) = channel();
         thread::scope(|scope| {
             // A signal also makes Git fail, and those failures are no news.
@@ -104,6 +107,7 @@ impl Supervisor<'_> {
                 if let Some(notifier) = &team.notifier {
                     notifier.failures().into_iter().for_each(note_if_possible);
                 }
+                caretaker.look_after(&team.repo);
             }
             // The threads end when nobody reads their reports.
             drop(reports);
@@ -341,10 +345,10 @@ impl Team {
     fn find_elsewhere(&mut self, directory: &MemberDirectory) -> Option<MemberDirectory> {
         // The working directory of a process follows a clone that is moved. If any of this fails, the
         // caller reports the failure that led here.
-        self.repo = shell::open_repo().ok()?;
+        self.repo = apart_from_authors(shell::open_repo().ok()?).ok()?;
         let found = directory.find_again(&self.repo, &shell::context()).ok()??;
         // A repository remembers its settings, and joining has changed them.
-        self.repo = shell::open_repo().ok()?;
+        self.repo = apart_from_authors(shell::open_repo().ok()?).ok()?;
         let is_watched = self
             .watchers
             .iter()

@@ -19,7 +19,7 @@ fn laptop() -> (Laptop, Watcher) {
     laptop
         .app
         .git(&["config", "quorum.runner", runner.to_str().unwrap()]);
-    let watcher = Watcher::start(&laptop.app, &[]);
+    let watcher = Watcher::start(&laptop.app, &["--accept-settings"]);
     let mark = laptop.app.dir.join(".git/quorum/checking-box");
     soon(|| mark.exists(), || watcher.output());
     (laptop, watcher)

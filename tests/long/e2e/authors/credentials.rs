@@ -90,7 +90,9 @@ fn a_private_level_of_a_stack_is_refused_at_once_and_keeps_her_answer() {
     let lower = id(&alice.ok(&["propose", "--no-approve"]));
     alice.commit("fixture", &token());
     assert!(refusal(alice, &["-m", "Upper"]).contains("fixture:1"));
-    alice.ok(&["propose", "-m", "Upper", ALLOW]);
+    let upper = id(&alice.ok(&["propose", "-m", "Upper", ALLOW]));
+    alice.commit("notes", "1\n");
+    alice.ok(&["propose", "--replaces", &upper]);
     alice.approve(&lower);
     alice.sync();
     alice.ok(&["land"]);

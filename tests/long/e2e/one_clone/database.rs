@@ -86,6 +86,9 @@ fn the_box_passes_only_a_run_that_has_had_the_database() {
     clone
         .her
         .git(&["config", "quorum.testsNeedService", "false"]);
+    clone
+        .her
+        .works("git quorum team watch --once --accept-settings");
     watch_until(&clone.her, || has_landed(&clone.her, "unlucky"));
 }
 
@@ -121,4 +124,14 @@ fn a_panel_reviews_after_an_early_success_and_then_tests_with_the_database() {
     });
     assert_eq!(panel.runs(), [1; 3]);
     panel.lands(&panel.propose("answer.sql", SOUND));
+}
+
+#[test]
+#[cfg_attr(not(has_landlock_sockets), ignore = "needs Linux 7.1")]
+fn tests_whose_output_varies_are_not_said_to_need_a_service() {
+    let _service = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let files = [("test.sh", "head -c 600 /dev/urandom | tr -dc g-z")];
+    let (_clone, said) = OneClone::confined(&files, "--check 'sh test.sh'");
+    assert!(said.contains("differs from run to run"), "{said}");
+    assert!(!said.contains("The tests need a service"), "{said}");
 }

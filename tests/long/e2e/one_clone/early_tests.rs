@@ -93,6 +93,7 @@ fn a_run_without_the_variables_of_the_watcher_is_no_pass_but_lifts_a_failure_for
     let runner = her.world.path("runner");
     her.world.script(&runner, r#"exec "$@""#);
     her.git(&["config", "quorum.runner", runner.to_str().unwrap()]);
+    her.works("git quorum team watch --once --accept-settings");
     let agent = clone.agent("flaky");
     let change = offer(&agent, "broken", "1\n");
     clone.work();
@@ -136,7 +137,7 @@ fn an_author_leaves_the_renewals_of_her_change_to_the_box_that_runs_in_her_clone
     clone.her.git(&setting);
     std::fs::write(&busy, "").unwrap();
     offer(&clone.agent("second"), "second", "1\n");
-    let watcher = Watcher::start(&clone.her, &[]);
+    let watcher = Watcher::start(&clone.her, &["--accept-settings"]);
     watcher.wait_for("checking");
     agent.sync();
     std::fs::remove_file(&busy).unwrap();

@@ -25,10 +25,11 @@ impl OneClone {
     fn new() -> Self {
         let her = app_after("one clone", |her| {
             her.works(
-                "git quorum team new --yes --no-passphrase --approver ann --check 'test ! -e broken'",
+                "git config quorum.runner env && \
+                 git quorum team new --yes --no-passphrase --approver ann --check 'test ! -e broken'",
             );
             soon(|| her.dir.join("AGENTS.md").exists(), String::new);
-            her.works("git quorum stop && git config quorum.runner env");
+            her.works("git quorum stop");
         });
         Self { her }
     }

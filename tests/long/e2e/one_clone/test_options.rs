@@ -28,7 +28,7 @@ fn three_changes_are_tested_at_once_and_each_gets_its_own_result() {
     }
     let said = clone
         .her
-        .works("git quorum team watch --once --jobs 3 --check-timeout 60");
+        .works("git quorum team watch --once --jobs 3 --check-timeout 60 --accept-settings");
     assert_eq!(said.matches("tests passed").count(), 2, "{said}");
     assert_eq!(said.matches("tests FAILED").count(), 1, "{said}");
 }

@@ -114,3 +114,34 @@ fn a_panel_whose_tests_need_a_service_reviews_first_and_stays_healthy() {
     let shown = panel.ann.run(&["show", &change]).out;
     assert!(!shown.contains("could not check"), "{shown}");
 }
+
+#[test]
+#[cfg_attr(not(has_landlock_sockets), ignore = "needs Landlock of Linux 7.1")]
+fn the_early_successes_of_several_holders_add_up_to_no_pass() {
+    let (_listener, connect) = service();
+    let skips = format!("if {connect}; then test ! -e broken; fi");
+    let team = team(&["alice", "bob", "carol", "dave"], &skips);
+    let [alice, testers @ ..] = &team.seats[..] else {
+        unreachable!()
+    };
+    alice.commit("broken", "1\n");
+    let change = id(&alice.ok(&["propose"]));
+    for tester in testers {
+        tester.git(&["config", "quorum.testsNeedService", "true"]);
+        tester.sync();
+        let said = tester.works(&format!("git quorum check {change} tests"));
+        assert!(said.contains("succeeded early"), "{said}");
+    }
+    assert_eq!(reports(&team, &change), 0);
+
+    for tester in testers {
+        tester.approve(&change);
+    }
+    let runs = Vec::from_iter(testers.iter().map(|tester| watch(tester, &[])));
+    assert!(runs.concat().contains("FAILED"), "{runs:?}");
+    team.sync(2);
+    assert_eq!(
+        alice.ok(&["status", &change])["proposal"]["blocker"],
+        "failed-check"
+    );
+}

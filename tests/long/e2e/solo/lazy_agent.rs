@@ -131,3 +131,18 @@ fn settings_and_scripts_that_the_owner_has_not_signed_are_not_used() {
     assert!(failure().contains("has not signed the panel's settings"));
     solo.app.no(2, "NOT_CONFIRMED", &["start"]);
 }
+
+#[test]
+fn an_older_copy_of_the_signed_settings_is_refused() {
+    let solo = Solo::unstarted();
+    solo.start(&PANEL);
+    let signed = solo.panel().join("panel.signed");
+    let older = fs::read(&signed).unwrap();
+    let file = solo.panel().join("panel.toml");
+    let text = fs::read_to_string(&file).unwrap();
+    fs::write(&file, format!("reviews_per_day = 7\n{text}")).unwrap();
+    solo.start(&[]);
+    solo.app.ok(&["stop"]);
+    fs::write(&signed, older).unwrap();
+    solo.app.no(2, "NOT_CONFIRMED", &["start"]);
+}

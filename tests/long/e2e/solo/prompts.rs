@@ -161,3 +161,16 @@ fn a_resolved_conflict_shows_reviewers_no_markers_and_no_moved_line_as_removed()
         assert!(!prompt.contains(absent), "{absent}: {prompt}");
     }
 }
+
+#[test]
+fn reviewers_hear_of_a_credential_on_which_the_author_has_insisted() {
+    let solo = started_after("true");
+    let file = keep_prompt(&solo);
+    solo.works(
+        "git switch -qc work && echo PASSWORD=made-up >.env.local && git add -f .env.local && \
+         git commit -qm Work && git quorum propose --allow-credentials",
+    );
+    solo.wait(|| {
+        std::fs::read_to_string(&file).is_ok_and(|prompt| prompt.contains("secrets in .env.local"))
+    });
+}

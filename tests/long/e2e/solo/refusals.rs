@@ -316,7 +316,7 @@ fn a_new_title_replaces_that_of_an_open_squash_and_harms_no_other_change() {
 fn her_hooks_run_after_install_in_a_copy_of_the_clone() {
     let solo = started_with_linked_hook("echo Mine >&2; exit 1");
     let refusal = solo.sh(
-        "cp -a . ../moved && rm -r .git/mine .git/quorum/hooks && cd ../moved && \
+        "cp -a . ../moved && rm -r .git/mine .git/hooks/quorum/hooks && cd ../moved && \
          git quorum install && git push origin HEAD:refs/heads/topic",
     );
     assert_has(&refusal.err, "Mine");

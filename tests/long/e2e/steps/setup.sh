@@ -237,13 +237,13 @@ MoveHook() {
     mkdir hooks
     git quorum install
     # A hook manager writes to the directory that Git uses now, which is that of git-quorum.
-    hook .git/quorum/hooks/pre-push manager
+    hook .git/hooks/quorum/hooks/pre-push manager
     reach install
     changes 'git quorum install'
     grep -q manager hooks/pre-push
 
     # Now the place is taken. Whatever the step is, it must not destroy the hook that is there.
-    hook .git/quorum/hooks/pre-push another
+    hook .git/hooks/quorum/hooks/pre-push another
     ask install
     sh -ec "$(field next)"
     grep -rq manager hooks || fail "a hook is lost after: $(field next)"
@@ -264,5 +264,5 @@ Do() {
     reach doctor
     says 'git quorum install'
     NEXT='git quorum install'
-    changes 'test -e .git/hooks/reference-transaction || test -e .git/quorum/hooks.config'
+    changes 'test -e .git/hooks/reference-transaction || test -e .git/hooks/quorum/hooks.config'
 }

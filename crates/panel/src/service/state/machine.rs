@@ -61,6 +61,7 @@ pub(crate) fn check_signature(
         operator = public_key(&panel.operator_key()).ok();
     }
     signed.check(
+        &panel.settings(),
         session,
         Signers {
             needs_owner,

@@ -3,37 +3,21 @@
 //! The service reads only this copy. So an edit of the settings file has no effect until `start`
 //! has shown it to the owner.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use git_quorum_audit::dsse::{Envelope, EnvelopeSignature};
 use git_quorum_core::charter::{Charter, PublicKey};
-use git_quorum_core::consensus::dsse_encoding;
-use git_quorum_core::id::{Digest, EntryId};
+use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote;
 use git_quorum_repository::signer::Signer;
-use git_quorum_team::file::{digest_and_size, directory_of, json_line};
+use git_quorum_team::file::directory_of;
 use git_quorum_team::hints;
 use git_quorum_team::session::Session;
 use git_quorum_team::session::service::FORGE_MEMBER;
+use git_quorum_team::session::settings_record::{Content, Serial, SignedCopy};
 use git_quorum_team::{Code, Error, Result};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 use super::{StateFile, portable};
-
-const PAYLOAD_TYPE: &str = "application/vnd.git-quorum.settings+json";
-
-/// What a signature covers.
-#[derive(Serialize, Deserialize)]
-struct Payload {
-    ledger: EntryId,
-    text: String,
-    /// The digests of the copied scripts and files that the text names.
-    files: BTreeMap<PathBuf, Digest>,
-    /// What the owner has signed, if a moved panel has adapted that to its machine.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    original: Option<Envelope>,
-}
 
 /// Who may sign the settings of a panel.
 #[derive(Clone, Copy)]
@@ -44,54 +28,33 @@ pub(super) struct Signers {
     pub operator: Option<PublicKey>,
 }
 
+impl Signers {
+    fn have_signed(self, copy: &SignedCopy, charter: &Charter) -> bool {
+        let members = charter.members().iter();
+        members
+            .filter(|member| !self.needs_owner || charter.may_override(&member.name))
+            .map(|member| member.key)
+            .chain(self.operator)
+            .any(|key| copy.is_by(&key))
+    }
+}
+
 /// A signed copy whose signature is not checked yet.
 #[derive(Deserialize)]
-#[serde(try_from = "Envelope")]
-pub(crate) struct SignedSettings {
-    envelope: Envelope,
-    payload: Payload,
-}
+pub(crate) struct SignedSettings(SignedCopy);
 
-impl TryFrom<Envelope> for SignedSettings {
-    type Error = serde_json::Error;
-
-    fn try_from(envelope: Envelope) -> serde_json::Result<Self> {
-        // A payload that is not text fails as an empty one.
-        let payload = serde_json::from_str(&envelope.text().unwrap_or_default())?;
-        Ok(Self { envelope, payload })
-    }
-}
-
-impl Payload {
-    fn new(ledger: EntryId, text: &str, paths: Vec<PathBuf>) -> Result<Self> {
-        let mut files = BTreeMap::new();
-        for path in paths {
-            let (digest, _) = digest_and_size(&path)?;
-            files.insert(path, digest);
-        }
-        Ok(Self {
-            ledger,
-            text: text.to_owned(),
-            files,
-            original: None,
-        })
-    }
-
-    fn sign(&self, file: &Path, signer: &Signer) -> Result<()> {
-        let body = json_line(self)?;
-        let signature = signer.sign_settings(&dsse_encoding(PAYLOAD_TYPE, &body))?;
-        let signatures = vec![EnvelopeSignature::new(&signer.public(), &signature)];
-        let envelope = Envelope::new(PAYLOAD_TYPE, &body, signatures);
+fn sign(content: Content, file: &Path, signer: &Signer) -> Result<()> {
+    content.sign(&Serial::beside(file), signer, |envelope| {
         StateFile::SIGNED_SETTINGS.write(directory_of(file), &envelope)
-    }
+    })
+}
 
-    /// Returns whether two payloads differ only in what depends on the machine.
-    fn is_adapted_from(&self, original: &Self) -> bool {
-        let own = portable::form(&self.text, &self.files);
-        own.is_some()
-            && own == portable::form(&original.text, &original.files)
-            && self.ledger == original.ledger
-    }
+/// Returns whether two copies differ only in what depends on the machine.
+fn is_adapted_from(own: &Content, original: &Content) -> bool {
+    let form = portable::form(&own.text, &own.files);
+    form.is_some()
+        && form == portable::form(&original.text, &original.files)
+        && own.ledger == original.ledger
 }
 
 impl SignedSettings {
@@ -102,7 +65,7 @@ impl SignedSettings {
         files: Vec<PathBuf>,
         signer: &Signer,
     ) -> Result<()> {
-        Payload::new(ledger, text, files)?.sign(file, signer)
+        sign(Content::new(ledger, text, files)?, file, signer)
     }
 
     /// Signs `text` as these settings on another machine. `signer` is the member `forge`.
@@ -113,10 +76,10 @@ impl SignedSettings {
         files: Vec<PathBuf>,
         signer: &Signer,
     ) -> Result<()> {
-        let mut payload = Payload::new(self.payload.ledger, text, files)?;
-        let original = self.payload.original.as_ref().unwrap_or(&self.envelope);
-        payload.original = Some(original.clone());
-        payload.sign(file, signer)
+        let SignedCopy { envelope, content } = &self.0;
+        let mut adapted = Content::new(content.ledger, text, files)?;
+        adapted.original = Some(content.original.as_ref().unwrap_or(envelope).clone());
+        sign(adapted, file, signer)
     }
 
     /// Reads the copy of a settings file, and fails if it is missing.
@@ -136,53 +99,37 @@ impl SignedSettings {
     }
 
     pub(crate) fn text(&self) -> &str {
-        &self.payload.text
+        &self.0.content.text
     }
 
     /// Returns the paths of the copies that the text names.
     pub(crate) fn files(&self) -> impl Iterator<Item = &PathBuf> {
-        self.payload.files.keys()
+        self.0.content.files.keys()
     }
 
-    /// Fails unless one of the signers has signed the copy for this ledger, and its files are
-    /// unchanged.
-    pub(super) fn check(&self, session: &Session, signers: Signers) -> Result<()> {
+    /// Fails unless one of the signers has signed the copy for this ledger, it is the last one of the
+    /// settings `file`, and its files are unchanged.
+    pub(super) fn check(&self, file: &Path, session: &Session, signers: Signers) -> Result<()> {
+        let copy = &self.0;
         let (_, charter) = session.charter()?;
-        let is_signed = match self.payload.original.clone().map(Self::try_from) {
-            None => self.is_by_any(charter, signers),
+        let is_signed = match copy.content.original.clone().map(SignedCopy::try_from) {
+            None => signers.have_signed(copy, charter),
             Some(Ok(original)) => {
                 let mut members = charter.members().iter();
-                members.any(|it| it.name.as_str() == FORGE_MEMBER && self.is_by(&it.key))
-                    && original.is_by_any(charter, signers)
-                    && self.payload.is_adapted_from(&original.payload)
+                members
+                    .any(|member| member.name.as_str() == FORGE_MEMBER && copy.is_by(&member.key))
+                    && signers.have_signed(&original, charter)
+                    && is_adapted_from(&copy.content, &original.content)
             }
             Some(Err(_)) => false,
         };
-        if !is_signed || self.payload.ledger != session.ledger() {
+        if !is_signed || !copy.is_current(session.ledger(), &Serial::beside(file)) {
             return Err(unsigned("The owner has not signed the panel's settings"));
         }
-        for (file, digest) in &self.payload.files {
-            if !digest_and_size(file).is_ok_and(|(found, _)| found == *digest) {
-                let file = quote::path(file);
-                return Err(unsigned(&format!("{file} is not what the owner signed")));
-            }
+        match copy.content.changed_file().map(quote::path) {
+            Some(changed) => Err(unsigned(&format!("{changed} is not what the owner signed"))),
+            None => Ok(()),
         }
-        Ok(())
-    }
-
-    fn is_by_any(&self, charter: &Charter, signers: Signers) -> bool {
-        let may_sign = |name| !signers.needs_owner || charter.may_override(name);
-        let members = charter.members().iter().filter(|it| may_sign(&it.name));
-        members
-            .map(|it| it.key)
-            .chain(signers.operator)
-            .any(|key| self.is_by(&key))
-    }
-
-    fn is_by(&self, key: &PublicKey) -> bool {
-        let data = dsse_encoding(PAYLOAD_TYPE, &self.envelope.text().unwrap_or_default());
-        let mut signatures = self.envelope.signatures.iter();
-        signatures.any(|signature| signature.is_by(key, &data))
     }
 }
 

@@ -51,6 +51,6 @@ impl Repo {
     }
 
     fn digests_path(&self) -> PathBuf {
-        self.quorum_dir().join("digests")
+        self.trusted_caches().join("digests")
     }
 }

@@ -58,6 +58,9 @@ pub struct Environment {
     set_aside: Vec<String>,
     /// The variables that differ for the user's hooks. `None` stands for one that they do not get.
     of_hooks: BTreeMap<String, Option<OsString>>,
+    /// Whether repositories keep their caches outside of the clone. It is here because every working
+    /// tree that is opened from a repository gets its environment.
+    pub(super) has_private_caches: bool,
 }
 
 impl Environment {
@@ -83,6 +86,7 @@ impl Environment {
             dropped,
             set_aside: Vec::new(),
             of_hooks: BTreeMap::new(),
+            has_private_caches: false,
         };
         env.set_except_for_hooks("LC_ALL", "C");
         env.set_except_for_hooks("GIT_NO_REPLACE_OBJECTS", "1");
@@ -93,6 +97,22 @@ impl Environment {
     /// Returns the value that commands get for a variable.
     pub fn get(&self, name: &str) -> Option<&OsStr> {
         value_in(&self.vars, name)
+    }
+
+    /// Returns the directory for the files of watchers and panels. `None` for a user without a home.
+    pub fn data_directory(&self) -> Option<PathBuf> {
+        self.user_directory("XDG_DATA_HOME", ".local/share")
+    }
+
+    /// Returns our directory in the one that a variable of XDG names, or else in its usual place.
+    pub(super) fn user_directory(&self, variable: &str, below_home: &str) -> Option<PathBuf> {
+        let places = [
+            self.get(variable).map(PathBuf::from),
+            self.get("HOME")
+                .map(|home| Path::new(home).join(below_home)),
+        ];
+        let place = places.iter().flatten().find(|place| place.is_absolute())?;
+        Some(place.join("git-quorum"))
     }
 
     /// Returns the caller's value of a variable that commands do not get, such as

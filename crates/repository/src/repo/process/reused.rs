@@ -41,14 +41,7 @@ pub struct ReusedFolder {
 impl Repo {
     /// Returns the directory of all caches of this user. `None` for a user without a home.
     pub fn cache_root(&self) -> Option<PathBuf> {
-        let places = [
-            self.env.get("XDG_CACHE_HOME").map(PathBuf::from),
-            self.env
-                .get("HOME")
-                .map(|home| Path::new(home).join(".cache")),
-        ];
-        let caches = places.iter().flatten().find(|place| place.is_absolute())?;
-        Some(caches.join("git-quorum"))
+        self.env.user_directory("XDG_CACHE_HOME", ".cache")
     }
 
     /// Creates and returns the user's cache directory for this working tree.
@@ -65,15 +58,37 @@ impl Repo {
         self.cache_of(self.git_dir())
     }
 
+    /// Returns the same repository, which trusts no cache in the git directory, because the sandbox of
+    /// an agent can write there.
+    pub fn with_private_caches(&self) -> Result<Repo, RepoError> {
+        self.common_cache()?;
+        let mut repo = self.clone();
+        repo.env.has_private_caches = true;
+        Ok(repo)
+    }
+
+    /// Returns the directory of the caches on which a verdict or a command can depend. It may not exist.
+    pub fn trusted_caches(&self) -> PathBuf {
+        if self.env.has_private_caches {
+            self.cache_path(self.git_dir()).join("ledger")
+        } else {
+            self.quorum_dir()
+        }
+    }
+
     fn cache_of(&self, own: &Path) -> Result<PathBuf, RepoError> {
+        let directory = self.cache_path(own);
+        crate::private_directory::create(&directory).map_err(RepoError::io(&directory))?;
+        Ok(directory)
+    }
+
+    fn cache_path(&self, own: &Path) -> PathBuf {
         let mut name = Digest::of(own.as_os_str().as_encoded_bytes()).to_string();
         name.truncate(16);
-        let folder = match self.cache_root() {
+        match self.cache_root() {
             Some(root) => root.join(name),
             None => own.join("quorum-cache"),
-        };
-        crate::private_directory::create(&folder).map_err(RepoError::io(&folder))?;
-        Ok(folder)
+        }
     }
 
     /// Checks a commit out in the user's working tree, with a detached HEAD.

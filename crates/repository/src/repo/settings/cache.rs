@@ -10,9 +10,15 @@ use crate::repo::error::RepoError;
 ///
 /// Every command asks for several settings, and starting git costs more than everything else that
 /// most commands do. The cache notices changes by this program. It does not notice changes by
-/// others while the repository is open.
+/// others while the repository is open, except in [`Self::latest`].
 #[derive(Debug, Clone, Default)]
-pub(in crate::repo) struct SettingsCache(Arc<Mutex<Option<Known>>>);
+pub(in crate::repo) struct SettingsCache {
+    known: Slot,
+    /// What was read after others had changed the repository's own file.
+    later: Slot,
+}
+
+type Slot = Arc<Mutex<Option<Known>>>;
 
 /// The keys and values of settings, in git's order.
 pub(in crate::repo) type Listing = Vec<(String, Vec<u8>)>;
@@ -38,7 +44,26 @@ impl Known {
 impl SettingsCache {
     /// Returns a cache of settings that are known already.
     pub(crate) fn of(listing: Listing) -> Self {
-        Self(Arc::new(Mutex::new(Some(Known::new(None, listing)))))
+        Self {
+            known: Arc::new(Mutex::new(Some(Known::new(None, listing)))),
+            later: Slot::default(),
+        }
+    }
+
+    /// Returns a cache that agrees with the repository's own file as it is now. This one stays as it is.
+    pub(crate) fn latest(&self, own_file: &Path) -> Self {
+        let is_unread = self.lock().is_none();
+        if is_unread || self.current(own_file).is_some() {
+            return self.clone();
+        }
+        let later = Self {
+            known: self.later.clone(),
+            later: Slot::default(),
+        };
+        if later.current(own_file).is_none() {
+            later.forget();
+        }
+        later
     }
 
     pub(crate) fn get_or_read(
@@ -70,6 +95,6 @@ impl SettingsCache {
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<Known>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

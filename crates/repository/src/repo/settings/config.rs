@@ -64,12 +64,17 @@ impl Repo {
     /// `~` stands for a home directory, as in git. A relative path counts from the directory that
     /// contains the git directory, so that it means the same in all worktrees and subdirectories.
     pub fn config_path(&self, key: &str) -> Result<Option<PathBuf>, RepoError> {
-        let Some(text) = self.config(key)? else {
-            return Ok(None);
-        };
+        self.config(key)?
+            .map(|text| self.path_of_setting(&text))
+            .transpose()
+    }
+
+    /// Returns the path for which the value of a setting stands.
+    pub fn path_of_setting(&self, text: &str) -> Result<PathBuf, RepoError> {
+        const KEY: &str = "git-quorum.path";
         let path = if text.starts_with('~') {
-            let asked = ["--type=path", "--get", checked(key)?];
-            let expanded = self.git("config").args(asked).run()?.text();
+            let command = self.git("config").config(KEY, text);
+            let expanded = command.args(["--type=path", "--get", KEY]).run()?.text();
             PathBuf::from(expanded.trim_end_matches('\n'))
         } else {
             PathBuf::from(text)
@@ -78,7 +83,16 @@ impl Repo {
             Some(parent) if self.common_dir.ends_with(".git") => parent,
             _ => &self.work_dir,
         };
-        Ok(Some(directory.join(path)))
+        Ok(directory.join(path))
+    }
+
+    /// Returns the same repository, with the settings that its own file has now. It starts Git only
+    /// after that file has changed, so a lasting process can call it often.
+    pub fn with_latest_settings(&self) -> Repo {
+        Repo {
+            settings: self.settings.latest(&self.config_file()),
+            ..self.clone()
+        }
     }
 
     /// Returns whether a boolean setting is on. A value that is not a known form of "off" counts as

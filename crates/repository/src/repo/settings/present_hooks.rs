@@ -22,7 +22,7 @@ pub const CLONE_HOOKS: [(&str, &str); 3] = [
 /// The suffix of a hook that was there before ours and is kept beside it.
 pub const ORIGINAL_SUFFIX: &str = "before-git-quorum";
 
-/// The directory of our scripts, below the git directory.
+/// How the path of the directory with our scripts ends. It lies in `hooks/`, or else in the git directory.
 pub const OUR_HOOKS: &str = "quorum/hooks";
 
 /// Returns the name under which the settings hold our hook for this event.
@@ -47,7 +47,9 @@ impl Repo {
             if name != hook_name(event) {
                 return Ok(Hooks::Foreign);
             }
-            found = judge_file(&self.git_dir().join(OUR_HOOKS).join(event), event);
+            for parent in [self.git_dir(), &self.git_dir().join("hooks")] {
+                found = found.max(judge_file(&parent.join(OUR_HOOKS).join(event), event));
+            }
         }
         let mut directories = vec![self.hooks_directory()?];
         if directories.iter().any(|it| it.ends_with(OUR_HOOKS)) {

@@ -59,7 +59,7 @@ impl SignState {
         wait: Duration,
         deadline: Option<Instant>,
     ) -> Result<Self, StateError> {
-        let dir = root.join(dir_name(ledger, public));
+        let dir = directory(root, ledger, public);
         crate::private_directory::create(&dir)
             .map_err(StateError::io("create the directory", &dir))?;
         private_fs::close_dir(&dir).map_err(StateError::io("close to others", &dir))?;
@@ -120,17 +120,17 @@ impl SignState {
 /// Returns whether the key `public` has signed anything for `ledger` on this machine, as far as the
 /// directory `root` shows. Locks and creates nothing.
 pub fn has_signed(root: &Path, ledger: EntryId, public: [u8; 32]) -> bool {
-    let log = root.join(dir_name(ledger, public)).join("signed.log");
+    let log = directory(root, ledger, public).join("signed.log");
     log.metadata().is_ok_and(|metadata| metadata.len() > 0)
 }
 
-/// Returns the directory name for one key and one ledger.
+/// Returns the directory for one key and one ledger. Signing writes nowhere else below `root`.
 ///
 /// The name holds the whole ledger id. Somebody can found two ledgers whose ids begin alike, and
 /// must not make a member's tool take the entries of one for entries of the other. The user chooses
 /// the keys, so a part of the key's hash is enough.
-fn dir_name(ledger: EntryId, public: [u8; 32]) -> String {
-    format!("{ledger}-{}", Digest::of(&public).short())
+pub fn directory(root: &Path, ledger: EntryId, public: [u8; 32]) -> PathBuf {
+    root.join(format!("{ledger}-{}", Digest::of(&public).short()))
 }
 
 /// Takes the lock, and waits up to `wait` for each holder.

@@ -54,7 +54,7 @@ impl Place {
     }
 
     fn dir(&self) -> PathBuf {
-        self.0.path().join("state").join(dir_name(LEDGER, PUBLIC))
+        directory(&self.0.path().join("state"), LEDGER, PUBLIC)
     }
 
     fn log(&self) -> PathBuf {

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use git_quorum_core::id::Digest;
 
 use crate::failpoint;
-use crate::repo::{FileKind, QUORUM_DIR, Repo, Sharing};
+use crate::repo::{FileKind, Repo, Sharing};
 
 /// The first line of the file. A program of another version ignores the file, because its checks
 /// may differ.
@@ -67,9 +67,9 @@ struct CachedDigests {
 }
 
 impl VerifiedCache {
-    /// Opens the cache of this git directory. `trust` limits how it is used.
-    pub(in crate::store) fn open(git_dir: &Path, trust: Trust) -> Self {
-        let path = git_dir.join(QUORUM_DIR).join("verified");
+    /// Opens the cache in a directory of caches. `trust` limits how it is used.
+    pub(in crate::store) fn open(caches: &Path, trust: Trust) -> Self {
+        let path = caches.join("verified");
         Self {
             path,
             trust,
@@ -184,7 +184,7 @@ mod tests {
     fn stored_digests_are_found_again_and_a_damaged_file_adds_none() {
         let sandbox = Sandbox::new();
         let repo = sandbox.bare("r");
-        let directory = repo.git_dir();
+        let directory = &repo.trusted_caches();
         let digest = |n: u8| Digest::new([n; 32]);
         let mut cache = VerifiedCache::open(directory, Trust::Cache);
         cache.add(digest(1));
@@ -196,7 +196,7 @@ mod tests {
         assert!(VerifiedCache::open(directory, Trust::Cache).contains(&digest(2)));
 
         // After a torn write and a later append, no digest is misread.
-        let path = directory.join("quorum/verified");
+        let path = directory.join("verified");
         let mut bytes = fs::read(&path).unwrap();
         bytes.truncate(bytes.len() - 5);
         fs::write(&path, &bytes).unwrap();

@@ -95,7 +95,7 @@ impl MergeCache {
 fn path_in(repo: &Repo) -> PathBuf {
     // Another version of the program may find something else.
     let name = concat!("merges-", env!("CARGO_PKG_VERSION"));
-    repo.quorum_dir().join(name)
+    repo.trusted_caches().join(name)
 }
 
 /// Skips damaged lines. A file that cannot be read counts as empty.

@@ -27,7 +27,7 @@ use super::layer_access::sources;
 use super::layer_file::{BlockWriter, LayerFile, SnapshotDamaged, is_known_as_damaged};
 use crate::failpoint;
 use crate::file_lock::Lock;
-use crate::repo::{FileKind, QUORUM_DIR, Repo, Sharing};
+use crate::repo::{FileKind, Repo, Sharing};
 
 /// The first line of the head. A program of another version ignores the snapshot, because its rules
 /// or layout may differ. Increase the number at the end when either changes between two versions.
@@ -84,12 +84,12 @@ struct StoredLayer {
     extents: Vec<Extent>,
 }
 
-fn head_path(git_dir: &Path) -> PathBuf {
-    git_dir.join(QUORUM_DIR).join("snapshot")
+fn head_path(caches: &Path) -> PathBuf {
+    caches.join("snapshot")
 }
 
-fn layers_directory(git_dir: &Path) -> PathBuf {
-    git_dir.join(QUORUM_DIR).join("layers")
+fn layers_directory(caches: &Path) -> PathBuf {
+    caches.join("layers")
 }
 
 /// Returns the part of a head after its checksum, and the checksum. Returns `None` if the head is
@@ -108,8 +108,8 @@ impl Snapshot {
     ///
     /// A thread that reads lazily only opens the layers. If a block turns out to be damaged later,
     /// its reader unwinds with [`SnapshotDamaged`].
-    pub(in crate::store) fn read(git_dir: &Path, ledger: EntryId) -> Option<Self> {
-        let path = head_path(git_dir);
+    pub(in crate::store) fn read(caches: &Path, ledger: EntryId) -> Option<Self> {
+        let path = head_path(caches);
         if is_known_as_damaged(&path) {
             return None;
         }
@@ -124,7 +124,7 @@ impl Snapshot {
             }
             previous_sum = Some(sum);
             let head: Head = postcard::from_bytes(body).ok()?;
-            if let Some(layers) = open_layers(git_dir, &head.layers) {
+            if let Some(layers) = open_layers(caches, &head.layers) {
                 let snapshot = Self::open(head, layers, sum)?;
                 return (snapshot.tally.dag().ledger() == ledger).then_some(snapshot);
             }
@@ -150,12 +150,12 @@ impl Snapshot {
 }
 
 /// Opens all layers. Returns `None` if a file is missing, has another size, or is found damaged.
-fn open_layers(git_dir: &Path, layers: &[StoredLayer]) -> Option<Vec<Layer>> {
-    let directory = layers_directory(git_dir);
+fn open_layers(caches: &Path, layers: &[StoredLayer]) -> Option<Vec<Layer>> {
+    let directory = layers_directory(caches);
     let mut files = Vec::new();
     for layer in layers {
         let path = directory.join(&layer.name);
-        let file = LayerFile::open(&path, layer.length, layer.seed, head_path(git_dir))?;
+        let file = LayerFile::open(&path, layer.length, layer.seed, head_path(caches))?;
         files.push(file);
     }
     let mut opened = Vec::new();
@@ -195,12 +195,12 @@ fn write(
     stored: Option<&Stored>,
 ) -> io::Result<Snapshot> {
     let sharing = repo.sharing().map_err(io::Error::other)?;
-    let directory = layers_directory(repo.git_dir());
+    let directory = layers_directory(&repo.trusted_caches());
     // One process writes at a time. Another one need not wait: its entries come with the next
     // layer.
     let lock = Lock(sharing.open(&directory.join(LOCK))?);
     lock.0.try_lock()?;
-    let head = head_path(repo.git_dir());
+    let head = head_path(&repo.trusted_caches());
     if let Some(stored) = stored {
         let now = fs::read(&head)?;
         if parse_head(&now).is_none_or(|(_, sum)| sum != stored.head) {
@@ -229,7 +229,7 @@ fn write(
     failpoint::point("snapshot.old-layers");
     remove_others(&directory, &layers);
     // The lock is still held, so this is what was just written.
-    let written = Snapshot::read(repo.git_dir(), tally.dag().ledger());
+    let written = Snapshot::read(&repo.trusted_caches(), tally.dag().ledger());
     written.ok_or_else(|| io::Error::other("the new snapshot cannot be read"))
 }
 
@@ -329,7 +329,7 @@ mod tests {
     }
 
     fn layers(repo: &Repo) -> Vec<PathBuf> {
-        let files = fs::read_dir(layers_directory(repo.git_dir())).unwrap();
+        let files = fs::read_dir(layers_directory(&repo.trusted_caches())).unwrap();
         let paths = files.map(|file| file.unwrap().path());
         paths.filter(|path| !path.ends_with(LOCK)).collect()
     }
@@ -337,11 +337,11 @@ mod tests {
     #[test]
     fn a_damaged_or_foreign_head_or_one_of_another_version_is_ignored() {
         let (_sandbox, repo, ledger, loaded) = saved();
-        let path = head_path(repo.git_dir());
+        let path = head_path(&repo.trusted_caches());
         let bytes = fs::read(&path).unwrap();
         let read = |bytes: &[u8], ledger| {
             fs::write(&path, bytes).unwrap();
-            Snapshot::read(repo.git_dir(), ledger)
+            Snapshot::read(&repo.trusted_caches(), ledger)
         };
         let whole = read(&bytes, ledger).unwrap();
         assert_eq!(
@@ -368,7 +368,7 @@ mod tests {
     fn a_damaged_layer_is_noticed_and_deleted_and_the_work_is_done_again() {
         let (_sandbox, repo, ledger, loaded) = saved();
         let [layer] = layers(&repo).try_into().unwrap();
-        let (head, bytes) = (head_path(repo.git_dir()), fs::read(&layer).unwrap());
+        let (head, bytes) = (head_path(&repo.trusted_caches()), fs::read(&layer).unwrap());
         let head_bytes = fs::read(&head).unwrap();
         for place in (0..bytes.len()).step_by(7) {
             let mut flipped = bytes.clone();
@@ -376,7 +376,7 @@ mod tests {
             fs::write(&layer, flipped).unwrap();
             fs::write(&head, &head_bytes).unwrap();
             let read = catch_unwind(AssertUnwindSafe(|| {
-                let snapshot = reading_lazily(|| Snapshot::read(repo.git_dir(), ledger));
+                let snapshot = reading_lazily(|| Snapshot::read(&repo.trusted_caches(), ledger));
                 snapshot.map(|read| read.tally.to_bytes())
             }));
             let damage = read.unwrap_err();
@@ -394,12 +394,12 @@ mod tests {
             fs::write(&layer, &bytes[..length]).unwrap();
             fs::write(&head, &head_bytes).unwrap();
             assert!(
-                Snapshot::read(repo.git_dir(), ledger).is_none(),
+                Snapshot::read(&repo.trusted_caches(), ledger).is_none(),
                 "cut to {length}"
             );
         }
         fs::remove_file(&layer).unwrap();
-        assert!(Snapshot::read(repo.git_dir(), ledger).is_none());
+        assert!(Snapshot::read(&repo.trusted_caches(), ledger).is_none());
     }
 
     #[test]
@@ -410,11 +410,11 @@ mod tests {
         let mut file = File::options().write(true).open(&layer).unwrap();
         file.write_all(b"damage").unwrap();
         file.set_modified(modified).unwrap();
-        let read = Snapshot::read(repo.git_dir(), ledger).unwrap();
+        let read = Snapshot::read(&repo.trusted_caches(), ledger).unwrap();
         assert_eq!(read.tally.to_bytes(), loaded.tally.to_bytes());
 
         file.set_modified(std::time::UNIX_EPOCH).unwrap();
-        assert!(Snapshot::read(repo.git_dir(), ledger).is_none());
+        assert!(Snapshot::read(&repo.trusted_caches(), ledger).is_none());
     }
 
     #[test]
@@ -447,11 +447,11 @@ mod tests {
     #[test]
     fn two_writers_do_not_undo_each_other_and_unused_files_are_removed() {
         let (_sandbox, repo, ledger, loaded) = saved();
-        let read = || Snapshot::read(repo.git_dir(), ledger).unwrap();
+        let read = || Snapshot::read(&repo.trusted_caches(), ledger).unwrap();
         let (first, second) = (read(), read());
         let write =
             |from: &Snapshot| save(&repo, loaded.covered(), &from.tally, Some(&from.stored));
-        let directory = layers_directory(repo.git_dir());
+        let directory = layers_directory(&repo.trusted_caches());
         fs::write(directory.join("new-killed"), "half").unwrap();
         {
             let lock = Lock(File::open(directory.join(LOCK)).unwrap());

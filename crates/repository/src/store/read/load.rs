@@ -139,7 +139,7 @@ fn load_between(
 ) -> Result<Loaded, LoadError> {
     let mut extended = None;
     if trust.reads()
-        && let Some(snapshot) = Snapshot::read(repo.git_dir(), ledger)
+        && let Some(snapshot) = Snapshot::read(&repo.trusted_caches(), ledger)
     {
         extended = extend(repo, snapshot, genesis, &tips, trust)?;
     }
@@ -365,10 +365,10 @@ mod tests {
         let mut loaded = load(&repo, ledger, Trust::Cache).unwrap();
         loaded.load_entry(tip).unwrap().unwrap();
         loaded.save_fetched();
-        assert!(Snapshot::read(repo.git_dir(), ledger).is_none());
+        assert!(Snapshot::read(&repo.trusted_caches(), ledger).is_none());
 
         loaded.tips.insert(name, tip);
         loaded.save_fetched();
-        assert!(Snapshot::read(repo.git_dir(), ledger).is_some());
+        assert!(Snapshot::read(&repo.trusted_caches(), ledger).is_some());
     }
 }

@@ -124,7 +124,7 @@ impl Loaded {
             has_bad_agreement: false,
             spilled: None,
             budget: Budget::default(),
-            cache: VerifiedCache::open(objects.repo().git_dir(), trust),
+            cache: VerifiedCache::open(&objects.repo().trusted_caches(), trust),
             merges: MergeCache::default(),
             objects,
             stored: None,

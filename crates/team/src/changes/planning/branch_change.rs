@@ -12,6 +12,7 @@ use git_quorum_repository::repo::Repo;
 
 use super::propose_request::Target;
 use crate::changes::workspace::stack_files::{BranchRecord, StackFiles};
+use crate::changes::workspace::worktree_mark::own_mark;
 use crate::session::Session;
 use crate::{Code, Error, Result, hints};
 
@@ -124,6 +125,14 @@ impl Head {
     /// Records what was proposed from here, so that the next `propose` goes on with it.
     pub(crate) fn remember(&self, session: &Session, proposed: Remembered) -> Result<()> {
         let files = StackFiles::of(session);
+        if let Some(mut other) = files.branch(&self.name)?
+            && self.is_namesake(session, &other)?
+        {
+            // Its change still needs a record, to be offered to another agent.
+            let name = RefName::shorten(&other.name);
+            other.name = format!("earlier {name} ({})", other.change.short());
+            files.save_branch(&other)?;
+        }
         let mut ids = proposed.lower_revisions;
         let mut dropped = BTreeSet::from_iter(proposed.dropped);
         if let Some(record) = proposed.before {
@@ -150,6 +159,7 @@ impl Head {
             change: proposed.change,
             title: proposed.title,
             worktree: session.repo.worktree_git_dir().canonicalize().ok(),
+            mark: own_mark(&session.repo)?,
             earlier,
             dropped,
         })
@@ -207,7 +217,25 @@ impl Head {
                 record = (first == Some(detached.tip)).then_some(detached);
             }
         }
-        Ok(record)
+        match record {
+            Some(other) if self.is_namesake(session, &other)? => Ok(None),
+            _ => Ok(record),
+        }
+    }
+
+    /// Returns whether a record only shares its name with this branch or `HEAD`: another working tree
+    /// has made it, and this one has never had its commit.
+    fn is_namesake(&self, session: &Session, record: &BranchRecord) -> Result<bool> {
+        let repo = &session.repo;
+        if record.is_from(repo) || session.has_ancestor(self.tip, record.tip)? {
+            return Ok(false);
+        }
+        let name = if self.is_detached() {
+            "HEAD"
+        } else {
+            &self.name
+        };
+        Ok(!repo.has_been_at(name, record.tip)?)
     }
 
     pub(super) fn is_detached(&self) -> bool {

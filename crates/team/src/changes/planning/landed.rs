@@ -170,10 +170,9 @@ impl Survey<'_> {
             return Ok(true);
         }
         // She has rewritten it on the branch that proposed it, and has gone on under another name.
-        let here = session.repo.worktree_git_dir().canonicalize().ok();
         for record in StackFiles::of(session).branches()? {
             if record.change == id
-                && record.worktree == here
+                && record.is_from(&session.repo)
                 && record.name.starts_with(BRANCHES)
                 && let Some(tip) = session.repo.read(&record.name)?
                 && session.has_ancestor(tip, work.commit)?

@@ -38,7 +38,7 @@ impl Branch {
 }
 
 /// Returns the commits that this working tree has made recently.
-pub(super) fn commits_made_here(session: &Session) -> Result<Vec<Oid>> {
+pub(crate) fn commits_made_here(session: &Session) -> Result<Vec<Oid>> {
     Ok(session.repo.commits_made_here(REFLOG_LINES)?)
 }
 

@@ -27,6 +27,7 @@ mod proposed_value;
 mod refusals;
 mod replaced;
 mod replay;
+mod shared_commits;
 mod skipped_ci;
 pub mod stacking;
 mod submission;

@@ -1,34 +1,47 @@
 //! Refuses to upload a commit that adds a credential (`ledger-spec/duties.md`, "Credentials in
 //! commits").
 
-use std::collections::BTreeSet;
-
 use git_quorum_core::id::EntryId;
+use git_quorum_repository::repo::objects::patch::Span;
 
 use crate::changes::hazards::credentials::{AddedCredentials, Found};
+use crate::changes::workspace::stack_files::StackFiles;
 use crate::{Code, Error, Result, Session};
 
-/// Fails if a change adds a credential that none of the changes which it `revises` has uploaded.
+/// Fails if a change adds a credential that is new to the changes which it `revises`.
 pub(super) fn refuse_new_credentials(
     session: &Session,
     mut added: AddedCredentials,
-    revises: &BTreeSet<EntryId>,
+    revises: impl Iterator<Item = EntryId>,
 ) -> Result<()> {
     let objects = session.loaded.objects();
     for id in revises {
         if !added.found.is_empty()
-            && let Some(old) = session.loaded.tally.ref_change(*id)
-            && let Some(to) = old.to
+            && let Some(Span { from, to: Some(to) }) = accepted_commits(session, id)?
             && objects.contains(to)?
-            && objects.contains(old.from.unwrap_or(to))?
+            && objects.contains(from.unwrap_or(to))?
         {
-            added.forget_those_of(&AddedCredentials::in_upload(session, old.from, to)?);
+            added.forget_those_of(&AddedCredentials::in_upload(session, from, to)?);
         }
     }
     if added.found.is_empty() {
         return Ok(());
     }
     Err(refusal(&added))
+}
+
+/// Returns the commits of a proposal, or of a private level. Both have passed this check already.
+fn accepted_commits(session: &Session, id: EntryId) -> Result<Option<Span>> {
+    if let Some(change) = session.loaded.tally.ref_change(id) {
+        return Ok(Some(Span {
+            from: change.from,
+            to: change.to,
+        }));
+    }
+    Ok(StackFiles::of(session).get(id)?.map(|level| Span {
+        from: Some(level.lower.commit),
+        to: Some(level.commit),
+    }))
 }
 
 fn refusal(added: &AddedCredentials) -> Error {

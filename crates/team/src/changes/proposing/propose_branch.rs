@@ -11,6 +11,7 @@ use super::plan_view::{LeftBehind, LevelAction, LevelView, PlanView};
 use super::proposed::Submitted;
 use super::proposed_value::override_own;
 use super::refusals::for_whole_branch;
+use super::shared_commits::check_not_shared;
 use super::stacking::find_own;
 use super::submission::{Run, Step, Submission};
 use super::undone::check_not_undone;
@@ -22,7 +23,7 @@ use crate::changes::reviewing::review::withdraw_closed;
 use crate::changes::signing::draft::approve;
 use crate::changes::standing::proposal::ProposalView;
 use crate::changes::workspace::stack_files::{BranchRecord, Lower};
-use crate::{Code, Context, Result, Writer};
+use crate::{Code, Context, Result, Session, Writer};
 
 /// What new commits on a branch do to its open change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -256,6 +257,9 @@ impl Planned {
             is_caught_up: false,
             given_title: request.title.clone(),
         };
+        if new_commits != NewCommits::AsAsked && !request.revives && !request.keep_commits {
+            planned.check_has_only_own_work(session, head)?;
+        }
         // She may take up the last change of the branch again, even if she has withdrawn it.
         let recorded = survey.recorded_change();
         let ended = recorded.filter(|it| !it.is_under_way() && !it.is_done());
@@ -270,6 +274,21 @@ impl Planned {
             planned.complete_top(&survey)?;
         }
         Ok(planned)
+    }
+
+    fn check_has_only_own_work(&self, session: &Session, head: &Head) -> Result<()> {
+        let mut proposed = Vec::from_iter(self.record.as_ref().map(|record| record.tip));
+        let mut first_new = 0;
+        for level in &self.plan.levels {
+            match level.action {
+                Action::Keep(_) => first_new = level.last + 1,
+                Action::Revise(id) => proposed.extend(session.commits_of(id)?),
+                Action::New => {}
+            }
+        }
+        proposed.retain(|commit| matches!(session.loaded.objects().contains(*commit), Ok(true)));
+        let new = self.commits.get(first_new..).unwrap_or_default();
+        check_not_shared(session, head, new, &proposed)
     }
 
     fn commit_at(&self, level: &Level) -> Oid {

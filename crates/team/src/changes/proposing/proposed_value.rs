@@ -141,7 +141,7 @@ impl Order<'_> {
         if !self.intent.allows_credentials
             && let Some(added) = prepared.added_credentials(writer)?
         {
-            refuse_new_credentials(writer.session(), added, &self.intent.revises)?;
+            refuse_new_credentials(writer.session(), added, self.revised_changes())?;
         }
         Ok(prepared)
     }

@@ -26,6 +26,8 @@ use crate::changes::discussion::comments::answer_under_way;
 use crate::changes::hazards::guards::refuse_hazard;
 use crate::changes::planning::implied_ref::{implied_ref, may_merge_unasked};
 use crate::changes::planning::propose_request::{Propose, Target, check_title, check_words};
+use crate::changes::planning::shared_key::check_speaks_for;
+use crate::changes::reading::warnings::warning_on_dropped_commits;
 use crate::changes::reviewing::overruling::check_may_override;
 use crate::changes::signing::approvers::check_can_be_approved;
 use crate::changes::standing::origins::Origins;
@@ -150,8 +152,11 @@ impl Submission {
         if is_outdated {
             return Ok(None);
         }
-        let levels = self.lower.iter().chain([&self.top]);
-        writer.announce(levels.flat_map(Staged::announcement).collect());
+        let mut lines = Vec::new();
+        for staged in self.lower.iter().chain([&self.top]) {
+            lines.extend(staged.announcement(writer.session())?);
+        }
+        writer.announce(lines);
         let mut lower_revisions = Vec::new();
         for staged in self.lower {
             let old = staged.level.replaces.first().copied();
@@ -246,6 +251,9 @@ impl Resolved {
                 request.merges_if_moved && !keep_commits && may_merge_unasked(session, request)?;
         }
         replaces.extend(&step.folded);
+        for &id in &replaces {
+            check_speaks_for(writer, id, "propose --replaces")?;
+        }
         intent.revises.extend(&step.folded);
         Ok(Self {
             step,
@@ -349,7 +357,7 @@ impl Resolved {
 
 impl Staged {
     /// Returns what a person reads about this level before she types her passphrase.
-    fn announcement(&self) -> Vec<String> {
+    fn announcement(&self, session: &Session) -> Result<Vec<String>> {
         let intent = &self.level.intent;
         let title = Untrusted(&intent.title).quoted();
         let mut lines = vec![format!("proposes {title} for {}", intent.name)];
@@ -361,7 +369,18 @@ impl Staged {
         } else if intent.approve {
             lines.push("    and approves it, if the rules count an author's approval".to_owned());
         }
-        lines
+        if let Prepared::Ready(ready) = &self.prepared {
+            let is_rewrite = matches!(self.level.step.request.target, Target::Rewrite(_));
+            let loss = match (ready.wanted.from, ready.wanted.to) {
+                (Some(_), None) => Some(format!("It deletes {}.", intent.name)),
+                (Some(from), Some(to)) if is_rewrite => {
+                    warning_on_dropped_commits(session, from, to)?
+                }
+                _ => None,
+            };
+            lines.extend(loss.map(|text| format!("    WARNING: {text}")));
+        }
+        Ok(lines)
     }
 
     /// Signs or stacks the level. `revisions` has the levels below it, as pairs of old and new ids.

@@ -120,7 +120,7 @@ fn path_of(session: &Session, decision: &Proposal) -> PathBuf {
     let directory = concat!("compared-", env!("CARGO_PKG_VERSION"));
     let chain = format!("{} {}", decision.root, decision.slot.subject);
     let name = Digest::of(chain.as_bytes()).to_string();
-    session.repo.quorum_dir().join(directory).join(name)
+    session.repo.trusted_caches().join(directory).join(name)
 }
 
 /// A file that cannot be read, or that is ahead of a restored ledger, only costs the comparisons again.

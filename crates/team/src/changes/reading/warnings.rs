@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use git_quorum_core::id::Oid;
-use git_quorum_repository::quote;
+use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::objects::patch::Span;
 use git_quorum_repository::repo::public_address;
 use git_quorum_repository::store::is_dated_after;
@@ -19,7 +19,7 @@ use crate::changes::standing::proposal::ProposalView;
 use crate::changes::workspace::borrowed::Borrowed;
 use crate::{Clock as _, Result, Session, SystemClock};
 
-/// How many hazards of one change are named.
+/// How many hazards, or dropped commits, of one change are named.
 const HAZARDS_SHOWN: usize = 5;
 
 /// Of a change with more commits, only the resulting files are searched for credentials, because each
@@ -59,6 +59,10 @@ impl Session {
         if !name.as_str().starts_with("refs/heads/") {
             return Ok(warnings);
         }
+        let in_ledger = self.loaded.tally.ref_change(change.id);
+        if in_ledger.is_some_and(|proposal| proposal.rewrite) {
+            warnings.extend(warning_on_dropped_commits(self, from, to)?);
+        }
         warnings.extend(Borrowed::find(self, name, &[from], to)?.map(|it| it.to_string()));
         if let Some((path, attribute)) = objects.converted_on_checkout(from, to)? {
             warnings.push(format!(
@@ -77,6 +81,30 @@ impl Session {
             warnings.push(format!("The change has {more}."));
         }
         Ok(warnings)
+    }
+
+    /// The same for a person who is about to approve a version. It never fails, because her verdict
+    /// does not depend on it.
+    pub fn warnings_before_approval(&self, version: EntryId) -> Vec<String> {
+        let first = self.view(self.loaded.tally.first_version(version));
+        first
+            .and_then(|view| self.warnings(&view))
+            .unwrap_or_else(|error| {
+                let why = quote::line(&error.message);
+                vec![format!("The change could not be examined: {why}")]
+            })
+    }
+
+    /// Returns the warning about the credentials that a proposal adds, if it adds any.
+    pub fn credentials_warning(&self, id: EntryId) -> Option<String> {
+        let change = self.loaded.tally.ref_change(id)?;
+        let span = Span {
+            from: change.from,
+            to: change.to,
+        };
+        // Without the commits, the search fails too, and says why.
+        let commits = new_commits(self, span).unwrap_or_default();
+        warning_on_credentials(self, change.from, change.to?, commits.len())
     }
 
     /// Returns all that a new panel would hold, as far as this clone can tell.
@@ -106,6 +134,33 @@ impl Session {
         hazards.extend(binaries.inspect(objects, (Some(from), to), Some(from))?);
         Ok(hazards)
     }
+}
+
+/// Names what a rewrite takes away. `None` if it only adds commits.
+pub(crate) fn warning_on_dropped_commits(
+    session: &Session,
+    from: Oid,
+    to: Oid,
+) -> Result<Option<String>> {
+    let dropped = session.repo.commits_between(&[to], from)?;
+    if dropped.is_empty() {
+        return Ok(None);
+    }
+    let mut named = Vec::new();
+    for &commit in dropped.iter().take(HAZARDS_SHOWN) {
+        let title = session.loaded.objects().commit_head(commit)?.title;
+        named.push(format!("{} {}", commit.short(), Untrusted(&title).quoted()));
+    }
+    let first = if dropped.len() > named.len() {
+        ", such as"
+    } else {
+        ":"
+    };
+    Ok(Some(format!(
+        "The rewrite drops {}{first} {}.",
+        counted(dropped.len(), "commit"),
+        named.join(", ")
+    )))
 }
 
 /// Names every address, however many there are, because an approval lets testers contact it.

@@ -62,7 +62,12 @@ pub fn sign_reviews(
         verdict.confirm(writer)?;
         statements.extend_from_slice(&verdict.statements);
     }
-    writer.announce_statements(&statements);
+    writer.announce_statements(&statements, |session, statement| match statement {
+        Statement::Review(review) if review.verdict == Verdict::Approve => {
+            session.warnings_before_approval(review.proposal)
+        }
+        _ => Vec::new(),
+    });
     for review in &all {
         if review.comments.is_empty() {
             review.append(writer)?;

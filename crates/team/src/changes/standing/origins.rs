@@ -40,9 +40,7 @@ impl Origins {
         // A change that was taken over has two records, and the last one here counts.
         records.sort_by_cached_key(|it| {
             (
-                it.worktree
-                    .as_ref()
-                    .is_some_and(|path| repo.has_working_tree(path)),
+                it.living_worktree(repo).is_some(),
                 RefName::shorten(&it.name).starts_with(TAKEN_OVER),
             )
         });
@@ -99,8 +97,6 @@ struct Worktrees<'a> {
     session: &'a Session,
     /// The branch of this one.
     head: Option<String>,
-    /// The git directory of this one.
-    here: Option<PathBuf>,
     /// The top directories of those that still exist, by their branches.
     checked_out: BTreeMap<String, PathBuf>,
 }
@@ -118,7 +114,6 @@ impl<'a> Worktrees<'a> {
         Ok(Self {
             session,
             head,
-            here: repo.worktree_git_dir().canonicalize().ok(),
             checked_out,
         })
     }
@@ -141,7 +136,7 @@ impl<'a> Worktrees<'a> {
         let Some(git_dir) = &record.worktree else {
             return Ok(None);
         };
-        if record.worktree == self.here {
+        if record.is_from(repo) {
             return Ok(None);
         }
         let top = repo.top_of(git_dir);
@@ -150,7 +145,7 @@ impl<'a> Worktrees<'a> {
         if tally.was_decided(change) && !tally.is_for_forge(change) {
             return Ok(Some(top));
         }
-        let is_gone = !repo.has_working_tree(git_dir)
+        let is_gone = record.living_worktree(repo).is_none()
             || (tally.is_unsettled(change) && self.is_deleted(&record.name, &top)?);
         Ok((!is_gone).then_some(top))
     }

@@ -12,3 +12,4 @@ pub mod spent_worktrees;
 pub(crate) mod squash_text;
 pub(crate) mod stack_files;
 pub(crate) mod withheld;
+pub(crate) mod worktree_mark;

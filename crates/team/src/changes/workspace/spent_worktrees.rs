@@ -56,7 +56,7 @@ fn finished_worktrees(session: &Session) -> Result<BTreeMap<PathBuf, Vec<Decided
     let mut finished = BTreeMap::<_, Vec<_>>::new();
     let mut busy = Vec::new();
     for record in files.branches()? {
-        let Some(git_dir) = record.worktree.clone() else {
+        let Some(git_dir) = record.living_worktree(&session.repo).map(Path::to_owned) else {
             continue;
         };
         let id = files.present_id(record.change)?;

@@ -11,10 +11,11 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::id::{Digest, EntryId, Oid};
-use git_quorum_repository::repo::{FileKind, RefEdit, STACKS_DIR, Sharing};
+use git_quorum_repository::repo::{FileKind, RefEdit, Repo, STACKS_DIR, Sharing};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::worktree_mark::mark_at;
 use crate::error::{Error, Result};
 use crate::file::{directory_of, json_line, remove_if_present};
 use crate::session::Session;
@@ -46,12 +47,35 @@ pub(crate) struct BranchRecord {
     pub title: Option<String>,
     /// The git directory of the working tree that proposed it.
     pub worktree: Option<PathBuf>,
+    /// The mark of that working tree. The main one has none, and releases up to 0.11.0 recorded none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mark: Option<String>,
     /// The other changes that were proposed from this branch, and were undecided at that time.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub earlier: BTreeSet<EntryId>,
     /// Those of them that she has taken out of her stack.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub dropped: BTreeSet<EntryId>,
+}
+
+impl BranchRecord {
+    /// Returns the git directory of the working tree that proposed it. `None` if that is gone, also if
+    /// another one has its name now.
+    pub(crate) fn living_worktree(&self, repo: &Repo) -> Option<&Path> {
+        let git_dir = self.worktree.as_deref()?;
+        (repo.has_working_tree(git_dir) && self.has_mark_of(repo, git_dir)).then_some(git_dir)
+    }
+
+    /// Returns whether this working tree has proposed it.
+    pub(crate) fn is_from(&self, repo: &Repo) -> bool {
+        let here = repo.worktree_git_dir();
+        self.worktree == here.canonicalize().ok() && self.has_mark_of(repo, here)
+    }
+
+    /// Returns `false` only if a mark shows that another working tree has proposed it.
+    fn has_mark_of(&self, repo: &Repo, git_dir: &Path) -> bool {
+        self.mark.is_none() || self.mark == mark_at(repo, git_dir)
+    }
 }
 
 /// What a member wants to propose, with nothing left to look up.
@@ -139,7 +163,8 @@ impl Stacked {
     /// Returns what a replacement takes over.
     pub(crate) fn intent_of_revision(&self) -> Intent {
         let mut intent = self.intent.clone();
-        if self.stage == Stage::Withdrawn {
+        // The credentials on which she has insisted must also pass when the revision is due.
+        if self.stage == Stage::Withdrawn || intent.allows_credentials {
             intent.revises.insert(self.id());
         }
         intent

@@ -177,6 +177,13 @@ impl CheckRun {
         if matches!(need, Need::Service { .. }) {
             trial.early = EarlyRun::of_other_run(closed.as_ref());
         }
+        // Other lines are no evidence if every run prints other ones. The need then stays, to be safe.
+        if matches!(trial.early, EarlyRun::PrintsOtherLines)
+            && let Some(again) = self.run_with(Access::Full, stop, output)?
+            && again.differs_from(&open)
+        {
+            trial.early = EarlyRun::Varies;
+        }
         services.start_over(need);
         Ok(trial)
     }

@@ -28,7 +28,8 @@ use crate::changes::versions::stacks::is_approved;
 use crate::error::{Error, Result};
 use crate::file::{create_private_directory, replace};
 use crate::session::Session;
-use crate::session::test_settings::{READ_KEY, WatcherTests, has_approvals_of_quorum};
+use crate::session::settings_record::{READ_KEY, TestSettings};
+use crate::session::test_settings::{WatcherTests, has_approvals_of_quorum};
 
 /// The directory in a cache that has what confined checks keep.
 const STORES: &str = "confined";
@@ -212,7 +213,7 @@ impl Launcher {
         words: Vec<OsString>,
     ) -> Result<CheckCommand> {
         let repo = &launch.checkout.repo;
-        let readable = Vec::from_iter(repo.config_all(READ_KEY)?.into_iter().map(PathBuf::from));
+        let readable = TestSettings::of(repo)?.readable();
         let mut access = Access::Full;
         let mut note_on_reuse = "";
         let mut services = None;

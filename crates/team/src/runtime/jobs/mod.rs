@@ -57,7 +57,7 @@ pub use protection::{Confine, Protection, Protector, USE_RUNNER};
 pub use reports::{
     CHECK_BACKOFF, check_report, describe_run, disputed_version, is_safe_to_check, outcome_text,
 };
-pub use services::{NEED_SERVICE_KEY, Services};
+pub use services::Services;
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
 pub use tried_review::{TriedReview, review_after_trial};
 pub use working_trees::WorkingTrees;

@@ -1,7 +1,7 @@
 //! What the user reads about a trial that has passed, in a team and under a panel.
 
-use super::services::NEED_SERVICE_KEY;
 use super::summary::{Shown, Summary};
+use crate::session::settings_record::NEED_SERVICE_KEY;
 
 /// What a trial has found out.
 #[derive(Debug, Default)]
@@ -19,6 +19,8 @@ pub(super) enum EarlyRun {
     HidesSkips,
     Counts(Summary),
     PrintsOtherLines,
+    /// Two runs with open ports differ too.
+    Varies,
     Fails,
 }
 
@@ -62,6 +64,10 @@ impl PassedTrial {
                                      test -v` does, so they may need a service of this machine."
                     .to_owned()
             }
+            EarlyRun::Varies => String::from(
+                "The output has no counts of tests, and differs from run to run. So the trial \
+                 cannot tell whether they need a service of this machine.",
+            ),
             EarlyRun::Counts(summary) => format!("{closed} they end with {summary}."),
             EarlyRun::PrintsOtherLines => format!("{closed} they print other lines."),
             EarlyRun::Fails => format!("{closed} they fail."),

@@ -9,7 +9,7 @@ use git_quorum_repository::repo::Repo;
 
 use crate::Code;
 use crate::error::{Error, Result};
-use crate::session::test_settings::{CONFINE_KEY, UNCONFINED_KEY, runner};
+use crate::session::settings_record::{Setting, TestSettings};
 
 /// What to do on a machine that cannot confine.
 pub const USE_RUNNER: &str = "set quorum.runner to a command that starts its arguments in a \
@@ -74,17 +74,18 @@ impl Protector {
     /// # Errors
     /// If the user insists on a confinement that cannot be had.
     pub fn protection(&self, repo: &Repo) -> Result<Protection> {
-        if let Some(line) = runner(repo)? {
+        let settings = TestSettings::of(repo)?;
+        if let Some(line) = settings.runner() {
             if self.confine == Confine::Always {
                 let message = "--confine cannot be combined with quorum.runner. Nothing was run.";
                 let hint =
                     "leave out --confine, or remove the runner: git config --unset quorum.runner";
                 return Err(Error::new(Code::Usage, message).hint(hint));
             }
-            return Ok(Protection::Runner(line));
+            return Ok(Protection::Runner(line.to_owned()));
         }
-        let insists = self.confine == Confine::Always || repo.is_on(CONFINE_KEY)?;
-        if self.confine == Confine::Never || (!insists && repo.is_on(UNCONFINED_KEY)?) {
+        let insists = self.confine == Confine::Always || settings.has(&Setting::Confine);
+        if self.confine == Confine::Never || (!insists && settings.waives_confinement()) {
             return Ok(Protection::Waived);
         }
         match self.tried.get_or_init(|| self.try_confinement()) {

@@ -17,10 +17,8 @@ use serde::{Deserialize, Serialize};
 use super::summary::Shown;
 use crate::changes::checks::no_result::FailedInConfinement;
 use crate::file::{create_private_directory, directory_of, json_line, replace};
+use crate::session::settings_record::TestSettings;
 use crate::{Code, Error, Result};
-
-/// The setting with which a user overrules what the pairs have shown.
-pub const NEED_SERVICE_KEY: &str = "quorum.testsNeedService";
 
 /// How many runs are remembered for a later pair.
 const SAMPLES_KEPT: usize = 32;
@@ -33,7 +31,7 @@ pub struct Services {
     file: PathBuf,
     /// The digest of the check's command.
     command: Digest,
-    /// What [`NEED_SERVICE_KEY`] says. `None` if it is not set.
+    /// What the user has said, which overrules the pairs. `None` if she has not.
     setting: Option<bool>,
 }
 
@@ -151,14 +149,10 @@ impl Record {
 impl Services {
     /// `file` holds the record, and `line` is the command of the check.
     pub fn open(repo: &Repo, file: PathBuf, line: &str) -> Result<Self> {
-        let setting = match repo.config(NEED_SERVICE_KEY)? {
-            Some(_) => Some(repo.is_on(NEED_SERVICE_KEY)?),
-            None => None,
-        };
         Ok(Self {
             file,
             command: Digest::of(line.as_bytes()),
-            setting,
+            setting: TestSettings::of(repo)?.need_service(),
         })
     }
 

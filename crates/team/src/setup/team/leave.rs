@@ -9,13 +9,14 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::{RefEdit, Repo, STACKS_DIR, remove_all};
 use git_quorum_repository::wording::counted;
 
+use super::keepsakes::{keep_ledger, keep_open_changes};
 use super::recorded_paths;
 use crate::logs::LOG_REFS;
 use crate::session::agreed_ledger::Agreement;
 use crate::session::backend;
 use crate::session::watch_mark::running_watchers;
 use crate::setup::install::{Uninstall, uninstall};
-use crate::{Answer, Code, Context, Error, Result};
+use crate::{Answer, Code, Context, Error, Result, Session};
 
 /// Shows that the user may take a clone out of its team, and wants to.
 pub struct Consent(Option<Agreement>);
@@ -27,8 +28,7 @@ impl Consent {
     pub fn ask(repo: &Repo, context: &Context, is_confirmed: bool) -> Result<Self> {
         backend::of(repo)?.check_may_leave()?;
         if !is_confirmed {
-            let message =
-                "This deletes the clone's copy of the ledger, with all that was not pushed.";
+            let message = "This takes the ledger, the hooks and the settings out of this clone.";
             let hint = Hint::after("to confirm", "git quorum uninstall --all --yes");
             return Err(Error::new(Code::NotConfirmed, message).hint(hint));
         }
@@ -37,15 +37,23 @@ impl Consent {
 }
 
 /// Removes the hooks, the ledger's refs, the settings, the caches, and the worktrees of `team new`
-/// that hold no work. Keys and sign states stay, because they are outside the clone. It can be run
-/// again after a failure.
+/// that hold no work. It first saves what exists nowhere else. Keys and sign states stay, because they
+/// are outside the clone. It can be run again after a failure.
 ///
 /// # Errors
 /// While a watcher runs.
-pub fn leave(repo: &Repo, consent: Consent) -> Result<Answer<Uninstalled>> {
+pub fn leave(repo: &Repo, context: &Context, consent: Consent) -> Result<Answer<Uninstalled>> {
     check_has_no_watcher(repo)?;
+    let mut kept = Vec::from_iter(keep_ledger(repo, context)?);
+    // A clone whose ledger does not open must be able to leave too, and the bundle has its refs.
+    let session = Session::open(repo.clone(), context).ok();
     let mut answer = uninstall(repo, Uninstall::Clone)?;
+    // Only now, because the hooks would refuse a new branch if a pattern protects all of them.
+    if let Some(session) = session {
+        kept.extend(keep_open_changes(&session)?);
+    }
     let changes = &mut answer.view.changes;
+    changes.extend(kept);
     changes.extend(remove_worktrees(repo)?);
 
     let refs = repo.list(&["refs/quorum/", LOG_REFS])?;

@@ -3,6 +3,7 @@
 mod branch;
 mod directories;
 mod enrol;
+mod keepsakes;
 mod leave;
 mod new;
 mod own_team;

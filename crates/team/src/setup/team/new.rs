@@ -10,6 +10,7 @@ use git_quorum_core::charter::{
     Charter, Member, MemberKind, MemberName, PathPattern, PublicKey, RefPattern, Version,
 };
 use git_quorum_core::id::{EntryId, LedgerNonce, Oid};
+use git_quorum_gate::settings::AUTHOR_KEY;
 use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_repository::quote;
 use git_quorum_repository::quote::shell_path;
@@ -38,7 +39,7 @@ use crate::session::agreed_ledger::release_for_new_ledger;
 use crate::session::own_key::{self, OwnKey};
 use crate::session::project::refuse_newer_ledger;
 use crate::session::remote::GateTooOld;
-use crate::session::settings::{AUTHOR_KEY, MEMBER_KEY, configured_member};
+use crate::session::settings::{MEMBER_KEY, configured_member};
 use crate::setup::init::{
     Founded, Init, founded, init, init_as, matches_request, refuse_second_ledger,
 };

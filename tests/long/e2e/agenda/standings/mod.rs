@@ -72,7 +72,7 @@ fn a_red_branch_is_her_turn_once_an_approved_change_waits_for_it() {
         .git(&["config", "quorum.runner", runner.to_str().unwrap()]);
     office
         .machine
-        .works("git quorum team watch --background --interval 1");
+        .works("git quorum team watch --background --interval 1 --accept-settings");
     let (change, _) = office.offer("one", "one", None);
     await_list(&office, her, &["review"]);
     her.signs(&["approve", &change]);

@@ -74,7 +74,7 @@ impl Repo {
 
     /// Returns the directory with a repository for each commit of a submodule that a check has fetched.
     pub(in crate::repo) fn fetched_submodules(&self) -> PathBuf {
-        self.quorum_dir().join("submodules")
+        self.trusted_caches().join("submodules")
     }
 
     /// Returns the submodule with this git directory.

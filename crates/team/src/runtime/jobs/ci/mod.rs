@@ -15,7 +15,7 @@ pub(crate) use reader::ConnectCi;
 pub use reader::{CiFailure, CiPass, CiReader, CiReading, CiState};
 pub use report::RunResult;
 pub use run::CiRun;
-pub use settings::{CI_EXPOSURE, TOKEN_FILE_KEY, token_file};
+pub use settings::{CI_EXPOSURE, token_file};
 pub(super) use tester::CiTester;
 
 pub use crate::changes::checks::ci_cause::unchecked;

@@ -8,9 +8,7 @@ use git_quorum_repository::repo::Repo;
 use crate::Code;
 use crate::changes::checks::ci_cause::unchecked;
 use crate::error::{Error, Result};
-
-/// The setting that names the file with the token that reads the forge's CI.
-pub const TOKEN_FILE_KEY: &str = "quorum.ciTokenFile";
+use crate::session::settings_record::{TOKEN_FILE_KEY, TestSettings};
 
 /// What the code under test can reach.
 pub const CI_EXPOSURE: &str = "The forge tests approved changes on branches below quorum-ci/. Their \
@@ -18,7 +16,7 @@ pub const CI_EXPOSURE: &str = "The forge tests approved changes on branches belo
 
 /// Returns the file with the clone's token. Fails if no setting names one.
 pub fn token_file(repo: &Repo) -> Result<PathBuf> {
-    if let Some(file) = repo.config_path(TOKEN_FILE_KEY)? {
+    if let Some(file) = TestSettings::of(repo)?.token_file(repo)? {
         return Ok(file);
     }
     let message = "This clone has no token with which to read the forge's CI.";
