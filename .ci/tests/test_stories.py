@@ -37,7 +37,7 @@ class Shares(Project):
 class Turns(Project):
     def setUp(self):
         super().setUp()
-        self.write("tests/long/slow.tsv", "".join(f"{name}\t480\n" for name in SLOW))
+        self.write("tests/long/slow.tsv", "".join(f"{name}\t360\n" for name in SLOW))
         for file in ["a.rs", "b.rs", "c/mod.rs", "d.rs", "e.rs", "gate/rules.rs"]:
             self.write(f"tests/long/{file}", "")
         # The sixth commit has the first share, which is `a::one`.
@@ -69,11 +69,13 @@ class Turns(Project):
         self.assertNotIn("b::inline::two", self.turn())
 
     def test_if_too_many_files_have_changed_the_latest_ones_run(self):
-        for file in ["d.rs", "e.rs"]:
-            self.write(f"tests/long/{file}", "// edited")
+        self.write("tests/long/d.rs", "// edited")
+        self.commit(hours_later=25)
+        self.write("tests/long/e.rs", "// edited")
         self.commit(hours_later=1)
-        expected = [*QUICK, "a::one", "gate::rules::six", "d::four", "e::five"]
-        self.assertCountEqual(self.turn(), expected)
+        turn = self.turn()
+        self.assertIn("e::five", turn)
+        self.assertNotIn("d::four", turn)
 
     def test_a_listed_name_that_no_story_has_is_an_error(self):
         for arguments in [["turn", "/dev/null"], ["share", "1"]]:
