@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use git_quorum_audit::account::dates::INSTRUCTION_FILES;
 use git_quorum_core::charter::RefName;
@@ -201,13 +201,15 @@ fn edits(repo: &Repo, objects: &Objects, branch: &str, line: &str, parent: Oid) 
         }
     }
     // Git overwrites an ignored file when it checks out a commit that has the same path.
-    let is_there = |tree: &PathBuf| tree.join(AGENTS).symlink_metadata().is_ok();
+    let is_there = trees
+        .iter()
+        .any(|tree| tree.join(AGENTS).symlink_metadata().is_ok());
     let is_tracked = match repo.read(branch)? {
         // Her branch can be ahead of the forge, with the commit of an earlier `start`.
         Some(own) => objects.entry_at(own, AGENTS.as_bytes())?.is_some(),
         None => false,
     };
-    let is_hers = !is_tracked && trees.iter().any(is_there);
+    let is_hers = is_there && !is_tracked;
     if !is_hers && objects.entry_at(parent, AGENTS.as_bytes())?.is_none() {
         changed.extend(with_line(AGENTS, b"", line).map(|new| (AGENTS.to_owned(), new)));
     }

@@ -368,7 +368,8 @@ mod tests {
     fn a_damaged_layer_is_noticed_and_deleted_and_the_work_is_done_again() {
         let (_sandbox, repo, ledger, loaded) = saved();
         let [layer] = layers(&repo).try_into().unwrap();
-        let (head, bytes) = (head_path(&repo.trusted_caches()), fs::read(&layer).unwrap());
+        let head = head_path(&repo.trusted_caches());
+        let bytes = fs::read(&layer).unwrap();
         let head_bytes = fs::read(&head).unwrap();
         for place in (0..bytes.len()).step_by(7) {
             let mut flipped = bytes.clone();
@@ -447,11 +448,12 @@ mod tests {
     #[test]
     fn two_writers_do_not_undo_each_other_and_unused_files_are_removed() {
         let (_sandbox, repo, ledger, loaded) = saved();
-        let read = || Snapshot::read(&repo.trusted_caches(), ledger).unwrap();
-        let (first, second) = (read(), read());
+        let caches = repo.trusted_caches();
+        let first = Snapshot::read(&caches, ledger).unwrap();
+        let second = Snapshot::read(&caches, ledger).unwrap();
         let write =
             |from: &Snapshot| save(&repo, loaded.covered(), &from.tally, Some(&from.stored));
-        let directory = layers_directory(&repo.trusted_caches());
+        let directory = layers_directory(&caches);
         fs::write(directory.join("new-killed"), "half").unwrap();
         {
             let lock = Lock(File::open(directory.join(LOCK)).unwrap());
@@ -460,7 +462,8 @@ mod tests {
         }
         assert!(write(&first).is_some(), "the lock is free again");
         assert!(write(&second).is_none(), "another process wrote meanwhile");
-        assert_eq!(read().tally.to_bytes(), loaded.tally.to_bytes());
-        assert_eq!(layers(&repo).len(), read().stored.layers.len());
+        let last = Snapshot::read(&caches, ledger).unwrap();
+        assert_eq!(last.tally.to_bytes(), loaded.tally.to_bytes());
+        assert_eq!(layers(&repo).len(), last.stored.layers.len());
     }
 }

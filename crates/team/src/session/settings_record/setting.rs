@@ -272,8 +272,8 @@ mod tests {
 
     #[test]
     fn her_runner_stays_when_another_is_wanted() {
-        let [hers, other] = ["docker run", "env"]
-            .map(|line| TestSettings::from_iter([Setting::Runner(line.to_owned())]));
+        let hers = TestSettings::from_iter([Setting::Runner("docker run".to_owned())]);
+        let other = TestSettings::from_iter([Setting::Runner("env".to_owned())]);
         assert_eq!(hers.towards(&other).runner(), Some("docker run"));
     }
 
