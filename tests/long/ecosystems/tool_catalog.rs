@@ -18,6 +18,7 @@ pub struct Tool {
     #[serde(default)]
     pub files: Vec<String>,
     manager: Option<String>,
+    pub checkout: Option<String>,
     pub set: String,
     pub get: String,
 }
@@ -29,12 +30,34 @@ impl Catalog {
     }
 }
 
+fn tool_settings() -> toml::Table {
+    let text = include_str!("../../../crates/team/src/detection/tool_settings.toml");
+    toml::from_str(text).unwrap()
+}
+
+#[test]
+fn each_variable_is_exported_for_a_real_tool() {
+    let catalog = Catalog::read();
+    let lines = catalog.tools.values().flat_map(|tool| tool.set.lines());
+    let exports = lines.filter_map(|line| line.strip_prefix("export "));
+    let assignments = exports.flat_map(str::split_whitespace);
+    let exported = Vec::from_iter(assignments.filter_map(|word| Some(word.split_once('=')?.0)));
+    for row in tool_settings()["variables"].as_array().unwrap() {
+        for pattern in row.as_str().unwrap().split('|') {
+            let is_exported = match pattern.split_once('*') {
+                Some((start, end)) => exported
+                    .iter()
+                    .any(|name| name.starts_with(start) && name.ends_with(end)),
+                None => exported.contains(&pattern),
+            };
+            assert!(is_exported, "no row of tools.toml exports {pattern}");
+        }
+    }
+}
+
 #[test]
 fn each_file_of_settings_and_each_version_manager_has_a_real_tool() {
-    let table: toml::Table = toml::from_str(include_str!(
-        "../../../crates/team/src/detection/tool_settings.toml"
-    ))
-    .unwrap();
+    let table = tool_settings();
     let mut known = BTreeSet::from_iter(MANAGERS.iter().map(|manager| manager.0.to_owned()));
     for row in table["files"].as_array().unwrap() {
         let paths = row["paths"].as_array().unwrap().iter();

@@ -64,14 +64,13 @@ const LOCATIONS: &[&str] = &[
 ];
 
 /// The parent of a `bin` with one of these is an installation: a venv, conda, or the archive of Go,
-/// Maven, a JDK or CMake. No mark may occur in `~/.local`.
+/// Maven or a JDK. No mark may occur in `~/.local`.
 const INSTALLATION_MARKS: &[&str] = &[
     "pyvenv.cfg",
     "conda-meta",
     "pkg/tool",
     "bin/m2.conf",
     "lib/jvm.cfg",
-    "doc/cmake",
 ];
 
 /// What programs need beside any other `bin`. Never its parent: `~/.local` holds keys.
@@ -220,6 +219,18 @@ impl Readable<'_> {
             self.add_whole(&parent.join(name));
         }
         self.add_global_packages(parent);
+        self.add_modules_of_cmake(parent);
+    }
+
+    /// Adds `share/cmake-VERSION`, without which CMake does not start. The rest of `share` stays hidden,
+    /// because that of `~/.local` holds keys.
+    fn add_modules_of_cmake(&mut self, prefix: &Path) {
+        let entries = fs::read_dir(prefix.join("share")).into_iter().flatten();
+        for entry in entries.flatten() {
+            if entry.file_name().as_encoded_bytes().starts_with(b"cmake-") {
+                self.add_whole(&entry.path());
+            }
+        }
     }
 
     /// Adds the packages that the scripts in `$PNPM_HOME/bin` start, such as pnpm itself.

@@ -1,5 +1,7 @@
 //! Each tool of `tools.toml` writes its setting in her home, and must then find it in a confined test.
 
+use std::path::Path;
+
 use testutils::fixtures::confinement::by_default;
 use testutils::fixtures::team::app;
 
@@ -8,7 +10,16 @@ use super::super::with_tools;
 
 /// Returns what went wrong, if the setting does not arrive.
 fn try_tool(tool: &Tool) -> Result<(), String> {
-    let app = with_tools(&app());
+    let tools = std::env::var("GIT_QUORUM_ECOSYSTEMS").unwrap_or_default();
+    let mut app = with_tools(&app()).with("TOOLS", &tools);
+    if let Some(repository) = &tool.checkout {
+        let checkout = format!("{tools}/checkouts/{repository}");
+        if !Path::new(&checkout).is_dir() {
+            eprintln!("skipped, because {checkout} is missing");
+            return Ok(());
+        }
+        app = app.with("CHECKOUT", &checkout);
+    }
     by_default(&app.world);
     app.git(&["config", "--global", "--unset", "quorum.skipTrial"]);
     let check = format!(

@@ -41,10 +41,11 @@ const MESSAGES: &[(&str, &[&str])] = &[
     // CMake
     ("CMake ", &["or higher is required"]),
     // pyenv and its relatives, fnm, mise and asdf
-    ("", &["env: version `", "' is not installed"]),
+    ("", &["env: version ", "' is not installed"]),
     ("error: Requested version", &["is not currently installed"]),
     ("mise ERROR", &["Failed to install"]),
     ("No preset version installed for command", &[]),
+    ("No version is set for command", &[]),
 ];
 
 /// Returns whether a line of output says that a toolchain is missing, or cannot be installed.
