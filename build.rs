@@ -45,6 +45,11 @@ const NEEDS: &[Need] = &[
     ("has_openssl", || {
         openssl_checks_ed25519() && program("python3")
     }),
+    ("has_desktop", || {
+        ["dbus-run-session", "dunst", "notify-send", "Xvfb"]
+            .into_iter()
+            .all(program)
+    }),
     ("has_postgres", || Path::new("/usr/lib/postgresql").exists()),
     ("has_python", || program("python3")),
     ("has_root", is_root),

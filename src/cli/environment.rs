@@ -10,26 +10,13 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::Environment;
 use git_quorum_repository::signer::state::{StateError, StateRoot};
 use git_quorum_repository::signer::{Attempt, PassphraseSource, Secret};
+use git_quorum_team::agent_program::{AGENT_PROGRAMS, Agent};
 use git_quorum_team::{Code, Error};
 
 /// The variable that holds a passphrase.
 const PASSPHRASE: &str = "GIT_QUORUM_PASSPHRASE";
 /// The variable that names a file with a passphrase.
 const PASSPHRASE_FILE: &str = "GIT_QUORUM_PASSPHRASE_FILE";
-
-/// The variables that the programs of coding agents give to their commands.
-const OF_AGENT_PROGRAMS: [&str; 10] = [
-    "CLAUDECODE",
-    "CLAUDE_CODE_SESSION_ID",
-    "CODEX_SANDBOX",
-    "CODEX_SESSION_ID",
-    "CODEX_THREAD_ID",
-    "COPILOT_AGENT_SESSION_ID",
-    "CURSOR_AGENT",
-    "CURSOR_CONVERSATION_ID",
-    "GEMINI_CLI",
-    "OPENCODE_SESSION_ID",
-];
 
 /// Returns the sources of a passphrase: `GIT_QUORUM_PASSPHRASE`, `GIT_QUORUM_PASSPHRASE_FILE`,
 /// the terminal. An empty variable counts as unset.
@@ -95,9 +82,13 @@ pub(crate) fn program() -> io::Result<PathBuf> {
 /// Returns whether a coding agent's program has started this process. Some give their commands a
 /// terminal.
 pub(crate) fn is_run_by_agent() -> bool {
-    OF_AGENT_PROGRAMS
-        .iter()
-        .any(|name| variable(name).is_some())
+    let mut names = AGENT_PROGRAMS.iter().flat_map(|program| program.variables);
+    names.any(|name| variable(name).is_some())
+}
+
+/// Returns that agent, if its variables leave no doubt.
+pub(crate) fn coding_agent() -> Option<Agent> {
+    Agent::of_process(|name| variable(name)?.into_string().ok())
 }
 
 /// Returns whether Codex runs this process in a sandbox without network.

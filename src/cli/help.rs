@@ -144,6 +144,10 @@ pub(crate) const SETTINGS: &[Row] = &[
         "true if `propose` skips your own pre-push and commit-msg hooks.",
     ),
     (
+        "quorum.desktopNotifications",
+        "false if the watcher does not notify your desktop of your tasks.",
+    ),
+    (
         "quorum.landingAccount",
         "true if only a landing account may push to protected refs. `team watch` and waiting commands then land nothing, and the output suggests no `land`.",
     ),
@@ -235,6 +239,10 @@ pub(crate) const FILES: &[Row] = &[
     (
         "<git dir>/hooks/quorum/",
         "The scripts and settings of a clone's hooks. If hooks/ is a link, they are in <git dir>/quorum/.",
+    ),
+    (
+        "$XDG_DATA_HOME/git-quorum/deliveries/",
+        "Which turns a watcher has taken to their agents, and how often it has started each one.",
     ),
     (
         "$XDG_DATA_HOME/git-quorum/settings/",

@@ -70,6 +70,7 @@ pub(crate) fn context() -> Context {
     }
     Context {
         examine_ci: EXAMINE_CI,
+        coding_agent: environment::coding_agent(),
         clock: Arc::new(SystemClock { fixed_entry_time }),
         sign_state: environment::state_root().map_err(|error| error.to_string()),
         passphrase: Arc::new(environment::passphrases()),

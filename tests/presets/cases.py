@@ -18,6 +18,7 @@ import layouts
 import previews
 import starts
 import traps
+import turns
 from mock_api import FINDING, SEARCHED, WORD_FILE, Json, MockApi, tool_names
 from subscriptions import write_claude_login, write_codex_login
 
@@ -326,7 +327,7 @@ class ToolCases(Cases):
 
 class Claude(SubscriptionCases):
     preset = "claude"
-    version = "2.1.358 (Claude Code)"
+    version = "2.1.361 (Claude Code)"
     other_model = "made-up-model"
     key_variable = "ANTHROPIC_API_KEY"
     credit_error = "Credit balance is too low"
@@ -358,7 +359,7 @@ class Claude(SubscriptionCases):
 
 class Codex(SubscriptionCases):
     preset = "codex"
-    version = "codex-cli 0.177.3"
+    version = "codex-cli 0.183.0"
     other_model = "gpt-6.2-sol"  # an unknown model would get other tools
     key_variable = "CODEX_API_KEY"
     credit_error = "Quota exceeded"
@@ -667,7 +668,7 @@ del Cases, SubscriptionCases, ToolCases  # unittest must run only the presets
 
 def load_tests(loader: unittest.TestLoader, tests: unittest.TestSuite, _pattern: str | None) -> unittest.TestSuite:
     """Adds the cases of the other files. unittest calls this function by its name."""
-    for module in (layouts, previews, starts):
+    for module in (layouts, previews, starts, turns):
         tests.addTests(loader.loadTestsFromModule(module))
     return tests
 

@@ -143,17 +143,27 @@ def anthropic_events(request: Json, files: list[str], more_calls: Sequence[tuple
     else:
         first_line = re.search(r"^ *1\t(.*)", results[0], re.MULTILINE)
         name, arguments = "StructuredOutput", review(request["messages"], first_line[1] if first_line else "")
-    turn = len(results)
-    usage = {"input_tokens": INPUT_TOKENS, "output_tokens": 0}
-    message = {"id": f"msg_{turn}", "type": "message", "role": "assistant", "model": request["model"]}
-    call = {"type": "tool_use", "id": f"toolu_{turn}", "name": name, "input": {}}
+    return anthropic_call(request, name, arguments)
+
+
+def anthropic_call(request: Json, name: str, arguments: Json) -> list[Json]:
+    """Returns the events of a message that calls one tool."""
+    call = {"type": "tool_use", "id": f"toolu_{len(request['messages'])}", "name": name, "input": {}}
     delta = {"type": "input_json_delta", "partial_json": json.dumps(arguments)}
+    return anthropic_message(request, call, delta, "tool_use")
+
+
+def anthropic_message(request: Json, block: Json, delta: Json, stop_reason: str) -> list[Json]:
+    """Returns the events of a message with one block."""
+    usage = {"input_tokens": INPUT_TOKENS, "output_tokens": 0}
+    number = len(request["messages"])
+    message = {"id": f"msg_{number}", "type": "message", "role": "assistant", "model": request["model"]}
     return [
         {"type": "message_start", "message": {**message, "content": [], "usage": usage}},
-        {"type": "content_block_start", "index": 0, "content_block": call},
+        {"type": "content_block_start", "index": 0, "content_block": block},
         {"type": "content_block_delta", "index": 0, "delta": delta},
         {"type": "content_block_stop", "index": 0},
-        {"type": "message_delta", "delta": {"stop_reason": "tool_use"}, "usage": {"output_tokens": OUTPUT_TOKENS}},
+        {"type": "message_delta", "delta": {"stop_reason": stop_reason}, "usage": {"output_tokens": OUTPUT_TOKENS}},
         {"type": "message_stop"},
     ]
 
@@ -176,6 +186,11 @@ def openai_events(request: Json, files: list[str], more_calls: Sequence[tuple[st
         first_line = re.search(r"^read: (.*)", results[0], re.MULTILINE)
         answer = review(request["input"], first_line[1] if first_line else "")
         items = [openai_message(json.dumps(answer), "final_answer")]
+    return openai_response(turn, items)
+
+
+def openai_response(turn: int, items: Sequence[Json]) -> list[Json]:
+    """Returns the events of a response with these items."""
     usage = {"input_tokens": INPUT_TOKENS, "output_tokens": OUTPUT_TOKENS, "total_tokens": INPUT_TOKENS + OUTPUT_TOKENS}
     return [
         {"type": "response.created", "response": {"id": f"resp_{turn}"}},
@@ -288,6 +303,10 @@ class MockApi(ThreadingHTTPServer):
         self.url = f"http://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
+    def events(self, request: Json, *, is_anthropic: bool) -> list[Json]:
+        """Returns the next turn of the Messages API or of the Responses API."""
+        return (anthropic_events if is_anthropic else openai_events)(request, self.files, self.more_calls)
+
     def received(self, text: str) -> bool:
         """Returns whether any request to the model contained `text`."""
         return any(text.encode() in request for request in self.requests)
@@ -336,7 +355,7 @@ class Handler(BaseHTTPRequestHandler):
         if not request.get("stream") and not is_anthropic:
             self.reply(200, json.dumps(plain_response(request)), {"content-type": "application/json"})
             return
-        turn = (anthropic_events if is_anthropic else openai_events)(request, self.server.files, self.server.more_calls)
+        turn = self.server.events(request, is_anthropic=is_anthropic)
         stream = "".join(f"event: {event['type']}\ndata: {json.dumps(event)}\n\n" for event in turn)
         self.reply(200, stream, {"content-type": "text/event-stream"})
 

@@ -10,6 +10,7 @@ use git_quorum_core::ledger::Statement;
 use git_quorum_repository::repo::Watcher;
 use git_quorum_repository::signer::PassphraseSource;
 
+use crate::agent_program::Agent;
 use crate::ci_change::ExamineCi;
 use crate::clock::{Clock, SystemClock};
 use crate::code::Code;
@@ -47,6 +48,8 @@ pub struct Context {
     pub progress: Watcher,
     /// How `propose` reads the workflows of a change. `None` leaves that to the tester.
     pub examine_ci: Option<ExamineCi>,
+    /// The coding agent that has started this process. `None` if none is known.
+    pub coding_agent: Option<Agent>,
 }
 
 impl Context {
@@ -60,6 +63,7 @@ impl Context {
             agent_socket: None,
             progress: Watcher::default(),
             examine_ci: None,
+            coding_agent: None,
         }
     }
 

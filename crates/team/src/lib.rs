@@ -12,6 +12,7 @@
     reason = "most items are public only for our other crates"
 )]
 
+pub mod agent_program;
 mod answer;
 pub mod approver;
 pub mod background;
@@ -24,6 +25,7 @@ pub mod ci_change;
 mod clock;
 mod code;
 mod context;
+pub mod delivery;
 pub mod design;
 pub mod detection;
 pub mod entry;

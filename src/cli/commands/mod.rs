@@ -35,6 +35,7 @@ mod land;
 mod log;
 mod man;
 mod next;
+mod next_of_change;
 mod next_task;
 mod policy_args;
 mod prime;

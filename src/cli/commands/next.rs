@@ -15,11 +15,13 @@ use git_quorum_team::changes::agenda::feedback::Feedback;
 use git_quorum_team::changes::agenda::next::{
     Agenda, TASKS_SHOWN, next, outvotable_among, start_of,
 };
+use git_quorum_team::changes::agenda::one_change::ChangeTask;
 use git_quorum_team::changes::agenda::task::{Task, TaskKind};
 use git_quorum_team::changes::attention::needs_in_ledger;
 use git_quorum_team::changes::discussion::charter_difference::charter_difference;
 use git_quorum_team::changes::forge::branches::{ForgeBranchView, forge_branches};
 use git_quorum_team::changes::standing::dormant::dormant_count;
+use git_quorum_team::changes::standing::lists::changes_with_agents;
 use git_quorum_team::changes::standing::outvotable::Outvotable;
 use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::excerpt::start_with_quotations;
@@ -75,8 +77,14 @@ const NEW_TASKS_SHOWN: usize = 6;
 /// In the clone of one person and her agents, a terminal gets her tasks before those of the worktree.
 /// In a clone with a panel of its own, the command fetches from the panel first. It also lists what
 /// needs the owner.
+///
+/// With an ID, it says what that change needs from its author, and in which worktree. That works
+/// anywhere in the clone.
 #[derive(Debug, clap::Args)]
 pub(crate) struct NextArgs {
+    /// One change; the first digits of its id are enough.
+    #[arg(conflicts_with_all = ["wait", "all", "dismiss"])]
+    id: Option<String>,
     /// The member [default: quorum.member of this clone].
     #[arg(
         long,
@@ -128,7 +136,11 @@ pub(crate) struct Listed {
     /// The member's open changes, and whom each waits for. Absent if there are none, beside tasks,
     /// and in `prime`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    own: Vec<OwnChange>,
+    own: Vec<OpenChange>,
+    /// The changes of others whose agents were told or started. Absent if there are none, with --wait,
+    /// and in `prime`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    with_agents: Vec<OpenChange>,
     /// What needs the owner, the most urgent first. Absent unless this is her clone.
     #[serde(skip_serializing_if = "Option::is_none")]
     for_owner: Option<Bounded<ListedNeed>>,
@@ -160,13 +172,22 @@ struct ListedStack {
     waits_for: EntryId,
 }
 
-/// An open change of the member.
+/// An open change.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
-struct OwnChange {
+struct OpenChange {
     /// The id of its first version.
     change_id: EntryId,
     /// What it waits for, and from whom, in the words of `status`.
     waits_for: String,
+}
+
+impl OpenChange {
+    fn of(view: &ProposalView) -> Option<Self> {
+        Some(Self {
+            change_id: view.change_id,
+            waits_for: texts::proposal::waits_for(view)?,
+        })
+    }
 }
 
 /// Something that a member can do now, and how.
@@ -212,6 +233,7 @@ impl Listed {
             stacked: stacked.collect(),
             dormant: None,
             own: Vec::new(),
+            with_agents: Vec::new(),
             for_owner: None,
             forge_branches: Vec::new(),
             state: None,
@@ -225,15 +247,8 @@ impl Listed {
     /// Adds what the member's own changes wait for, so that she needs no `status` to learn that.
     fn add_own(&mut self, open: &[ProposalView]) {
         for view in open {
-            if view.proposer == self.member
-                && view.parts.is_empty()
-                && let Some(waits_for) = texts::proposal::waits_for(view)
-            {
-                let change_id = view.change_id;
-                self.own.push(OwnChange {
-                    change_id,
-                    waits_for,
-                });
+            if view.proposer == self.member && view.parts.is_empty() {
+                self.own.extend(OpenChange::of(view));
             }
         }
     }
@@ -315,14 +330,21 @@ pub(crate) const EXAMPLES: Examples = &[
         "Vote and land, until something needs your judgement.",
     ),
     (
+        "git quorum next 1f3a",
+        "What that change needs from its author.",
+    ),
+    (
         "git quorum next --member bob --all",
         "Everything that waits for bob.",
     ),
 ];
 
-pub(crate) const DATA: Data = Data::of::<WithPanel<Listed>>();
+pub(crate) const DATA: Data = Data::either::<WithPanel<Listed>, ChangeTask>();
 
 pub(crate) fn run(args: NextArgs) -> CommandResult {
+    if let Some(id) = &args.id {
+        return super::next_of_change::run(id);
+    }
     if args.wait {
         return wait(args);
     }
@@ -383,6 +405,11 @@ fn list(session: &Session, member: Option<&str>, limit: usize) -> Result<Answer<
     if listed.tasks.shown.is_empty() && listed.waiting > 0 {
         listed.add_own(&session.open_proposals(usize::MAX)?.shown);
     }
+    for view in changes_with_agents(session)? {
+        if view.proposer != listed.member {
+            listed.with_agents.extend(OpenChange::of(&view));
+        }
+    }
     listed.add_charters(&session.loaded.tally);
     listed.dormant = NonZeroUsize::new(dormant_count(session, Some(&listed.member)));
     listed.forge_branches = forge_branches(session)?;
@@ -392,6 +419,13 @@ fn list(session: &Session, member: Option<&str>, limit: usize) -> Result<Answer<
 /// Adds what the panel works on. The owner's needs say what is wrong with it.
 fn text_with_panel(listed: &WithPanel<Listed>, room: usize) -> Text {
     let mut lines = vec![text_with_needs(&listed.view, room)];
+    for change in &listed.view.with_agents {
+        lines.push(Text::from(format!(
+            "{} {}",
+            change.change_id.short(),
+            change.waits_for
+        )));
+    }
     if let Some(author) = &listed.view.of_worktree
         && !author.tasks.shown.is_empty()
     {

@@ -60,8 +60,8 @@ If approve shows another's objection, check it. Right: reject too. Wrong:
 
 /// What both guides add if a change can wait for a person.
 const PEOPLE: &str = "\
-If only people are missing, tell your user once. Then keep one long wait running (--timeout 3600),
-in the background if you can.
+If only people are missing, tell your user once. Unless the wait says to end your turn, keep one
+long wait running (--timeout 3600), in the background if you can.
 ";
 
 /// What both guides add if a forge merges a protected branch.

@@ -8,6 +8,7 @@ use git_quorum_repository::hint::{Hint, Rank};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::counted;
+use git_quorum_team::agent_program::Agent;
 use git_quorum_team::changes::planning::branch_change::{Head, pin_target, stopped_halfway};
 use git_quorum_team::changes::planning::proposal_step::waits_for_others;
 use git_quorum_team::changes::proposing::owners_override::OwnersOverride;
@@ -21,6 +22,7 @@ use git_quorum_team::changes::standing::origins::Origins;
 use git_quorum_team::changes::standing::pending::record_owed;
 use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::changes::standing::value::Stage;
+use git_quorum_team::delivery::mailbox::is_reachable;
 use git_quorum_team::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
@@ -384,6 +386,11 @@ fn run_and_wait(
     let feedback = answer.view.feedback.clone();
     if answer.view.progress.stage == Stage::Pending {
         repair = repair.or(feedback::reply_step(&feedback));
+        if let Some(agent) = &writing.0.coding_agent
+            && answer.view.progress.awaits_only_people
+        {
+            answer.next = Some(step_while_people_decide(repo, agent, answer.next.as_ref()));
+        }
     }
     let result = reply(
         WithPanel::answer(answer, panel),
@@ -396,6 +403,22 @@ fn run_and_wait(
     let result =
         with_hint(result, repair).map_err(|failure| failure.with_notes(notes).shown_as_result());
     feedback::delivering(result, feedback, repo)
+}
+
+/// Returns what an agent does in place of the `usual` step, which would call its model for each wait.
+fn step_while_people_decide(repo: &Repo, agent: &Agent, usual: Option<&Hint>) -> Hint {
+    if is_reachable(repo, agent) {
+        return Hint::words(
+            "only a person is missing, so do other work or end your turn. You are told when this change \
+             needs you",
+        );
+    }
+    let words =
+        "tell your user that this change waits for a person, and then keep one long wait running";
+    match usual.and_then(|hint| hint.command.as_ref()) {
+        Some(command) => Hint::after(words, format!("{command} --timeout 3600")),
+        None => Hint::words(format!("{words}: the same command, with --timeout 3600")),
+    }
 }
 
 fn advice_on_waiting(change: &ProposalView) -> &'static str {

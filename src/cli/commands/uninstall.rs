@@ -4,6 +4,7 @@ use git_quorum_gate::install::Uninstalled;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::BackgroundWatcher;
+use git_quorum_team::instructions::claude_settings;
 use git_quorum_team::runtime::jobs::{checks_directory, places_of_checks};
 use git_quorum_team::session::agreed_ledger::confirm_removal_of_hooks;
 use git_quorum_team::session::settings::team_author;
@@ -24,8 +25,9 @@ use crate::cli::{CommandResult, environment, shell};
 ///
 /// With --all, the clone leaves its team. That also removes the ledger's refs, all settings and
 /// caches, and the worktrees of `team new` that hold no work. For one person and her agents, it
-/// ends the watcher, and takes their line out of AGENTS.md. Keys and sign states stay. An open change
-/// that is on no branch gets one, and a ledger that no remote has is kept as a bundle.
+/// ends the watcher, takes their line out of AGENTS.md, and takes our hook out of Claude Code's settings.
+/// Keys and sign states stay. An open change that is on no branch gets one, and a ledger that no remote
+/// has is kept as a bundle.
 ///
 /// If a person's key with a passphrase was used in the clone, or if an approver has such a key on this
 /// machine, she must confirm --all on a terminal.
@@ -98,6 +100,17 @@ fn end_team_of_one_person(repo: &Repo, consent: Consent) -> Result<Answer<Uninst
             "took the line for agents out of {}; commit that",
             quote::line(&file)
         ));
+    }
+    match claude_settings::remove_hook(repo) {
+        Ok(false) => {}
+        Ok(true) => changes.push(format!(
+            "took the hook out of {}",
+            claude_settings::SETTINGS
+        )),
+        Err(error) => changes.push(format!(
+            "left Claude Code's settings as they are. {}",
+            error.message
+        )),
     }
     if let Some(remote) = remote {
         changes.push(format!(

@@ -16,6 +16,7 @@ use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::lost::LostProposal;
 use git_quorum_team::changes::standing::proposal::{ForcedMove, ProposalState, ProposalView};
 use git_quorum_team::changes::standing::turn::Actor;
+use git_quorum_team::changes::workspace::deliveries::Reached;
 use git_quorum_team::{Bounded, Result, Session, hints};
 
 use crate::cli::style::{Role, Text};
@@ -224,6 +225,10 @@ pub(crate) fn heading(proposal: &ProposalView) -> Text {
 
 /// What a proposal waits for, and from whom. `None` if it waits for no member.
 pub(crate) fn waits_for(proposal: &ProposalView) -> Option<String> {
+    Some(what_is_missing(proposal)? + on_agent(proposal))
+}
+
+fn what_is_missing(proposal: &ProposalView) -> Option<String> {
     let status = &proposal.status;
     if let Some(new) = status.replaced_by {
         return Some(format!("replaced by {}", new.short()));
@@ -267,6 +272,15 @@ pub(crate) fn waits_for(proposal: &ProposalView) -> Option<String> {
         Some(batch) => format!("in the batch {}, which {needs}", batch.short()),
         None => needs,
     })
+}
+
+/// Says how its turn has reached the agent of a change, in words that follow a sentence.
+fn on_agent(proposal: &ProposalView) -> &'static str {
+    match proposal.status.agent {
+        Some(Reached::Told) => "; its agent was told",
+        Some(Reached::Started) => "; its agent was started again",
+        None => "",
+    }
 }
 
 /// Says what a proposal lacks and who can give it, as in "needs 1 more approval, from a or b".

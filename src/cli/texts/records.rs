@@ -22,13 +22,19 @@ const VOUCHED_BY_AUTHOR: &str = "only the author vouched for this key";
 
 const GIT_AUTHOR: &str = "also a Git author";
 
-/// Names the authors, with the branch and the co-authors that the proposer claims.
+/// Names the authors, with the branch, the program and the co-authors that the proposer claims.
 pub(crate) fn author(record: &ChangeRecord) -> String {
     let mut claims = Vec::from_iter(
         record
             .branch
             .iter()
             .map(|name| format!("branch {}", enclosed(name))),
+    );
+    claims.extend(
+        record
+            .program
+            .iter()
+            .map(|name| format!("written with {}", enclosed(name))),
     );
     if !record.co_authors.is_empty() {
         claims.push(format!(

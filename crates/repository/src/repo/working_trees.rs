@@ -164,6 +164,23 @@ impl Repo {
         Repo::discover_with(directory, self.env.clone())
     }
 
+    /// Lists the changed, untracked and ignored files of this working tree. A directory that is ignored
+    /// as a whole, or is another repository, stands for its files, and ends with a slash.
+    pub fn files_outside_of_commit(&self) -> Result<Vec<String>, RepoError> {
+        let status = self
+            .git("status")
+            .env("GIT_OPTIONAL_LOCKS", "0")
+            .args(["--porcelain", "-z", "--no-renames", "--ignored=matching"])
+            // A submodule's own settings could run a command.
+            .args(["--untracked-files=all", "--ignore-submodules=dirty"])
+            .run()?;
+        let text = status.text();
+        let paths = text
+            .split('\0')
+            .filter_map(|record| record.get("XY ".len()..));
+        Ok(paths.map(str::to_owned).collect())
+    }
+
     /// Lists the paths of this working tree whose content may be in no commit: changed, untracked and
     /// ignored files, files that `git status` is told to skip, and the state of a rebase or merge.
     pub fn unsaved_paths(&self) -> Result<Vec<String>, RepoError> {

@@ -50,6 +50,9 @@ const OF_GIT: [&str; 12] = [
     "no_proxy",
 ];
 
+/// The variables that lead to the conversations of agent programs.
+const OF_AGENTS: [&str; 2] = ["CLAUDE_CONFIG_DIR", "CODEX_HOME"];
+
 /// The file in which a clone keeps where its git directory was when its watcher started.
 pub(super) const STARTED_AT: &str = "watcher-path";
 
@@ -267,7 +270,7 @@ impl<'a> BackgroundWatcher<'a> {
     }
 
     fn variables(&self) -> Vec<(String, String)> {
-        let mut further = [&OF_MEMBER[..], &OF_GIT].concat();
+        let mut further = [&OF_MEMBER[..], &OF_GIT, &OF_AGENTS].concat();
         further.extend(self.options.variables.iter().map(String::as_str));
         let mut variables = passed_variables(self.host, &further);
         for (name, value) in &mut variables {

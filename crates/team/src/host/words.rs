@@ -41,6 +41,17 @@ impl TryFrom<Written> for Words {
     }
 }
 
+impl Words {
+    /// Returns a command from one of our own tables.
+    pub(crate) fn of_row(row: &[&str]) -> Self {
+        let mut words = row.iter().map(ToString::to_string);
+        Self {
+            program: words.next().unwrap_or_default(),
+            args: words.collect(),
+        }
+    }
+}
+
 impl std::str::FromStr for Words {
     type Err = &'static str;
 

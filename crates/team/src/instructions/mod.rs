@@ -1,7 +1,7 @@
 //! The line that tells coding agents how changes get in, in the files that their programs read.
 
 pub mod agent_line;
-pub mod claude_sandbox;
+pub mod claude_settings;
 mod files;
 mod first_change;
 mod subject;

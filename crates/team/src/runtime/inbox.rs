@@ -279,7 +279,7 @@ fn new_tasks(
 ///
 /// The member's own last word is part of it. So a task that was done and is due again is new.
 /// It covers only ids and kinds, so that new wording does not make an old task new.
-pub(super) fn identify(session: &Session, member: &MemberName, task: &Task) -> Option<Digest> {
+pub(crate) fn identify(session: &Session, member: &MemberName, task: &Task) -> Option<Digest> {
     let tally = &session.loaded.tally;
     let matter = match task.kind {
         TaskKind::Vote | TaskKind::Land | TaskKind::Propose => return None,

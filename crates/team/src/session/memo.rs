@@ -11,7 +11,7 @@ const LINES_KEPT: usize = 1024;
 /// A file with the latest lines that were added to it. It may be lost at any time.
 pub(crate) struct Memo<'a> {
     repo: &'a Repo,
-    path: PathBuf,
+    pub path: PathBuf,
 }
 
 impl<'a> Memo<'a> {

@@ -76,7 +76,7 @@ pub(crate) fn running_watchers(repo: &Repo) -> Vec<Option<MemberName>> {
     found
 }
 
-pub(super) fn is_locked(path: &Path) -> bool {
+pub(crate) fn is_locked(path: &Path) -> bool {
     File::open(path).is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
 }
 

@@ -1,5 +1,6 @@
-//! `git quorum hook NAME`: what the scripts in `hooks/` call.
+//! `git quorum hook NAME`: what the scripts in `hooks/` and Claude Code's settings call.
 
+mod claude;
 mod clone;
 mod server;
 
@@ -57,6 +58,7 @@ pub(crate) fn run(args: HookArgs) -> CommandResult {
         "reference-transaction" => clone::reference_transaction(&args.args),
         "pre-merge-commit" => clone::pre_merge_commit(),
         "pre-push" => clone::pre_push(&args.args),
+        "claude" => claude::wait(&args.args),
         name => Err(Failure::of_code(
             Code::UnknownHook,
             format!("{name} is not a hook of git-quorum"),

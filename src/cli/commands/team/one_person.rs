@@ -7,7 +7,7 @@ use git_quorum_repository::repo::Repo;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::workflow::parse_paths;
 use git_quorum_team::file::create_private_directory;
-use git_quorum_team::instructions::{FirstChange, claude_sandbox, propose_line};
+use git_quorum_team::instructions::{FirstChange, claude_settings, propose_line};
 use git_quorum_team::runtime::jobs::Protection;
 use git_quorum_team::setup::team::{NewTeam, StartingPoint, Team};
 use git_quorum_team::{
@@ -152,7 +152,7 @@ impl NewlyMade<'_> {
         )
     }
 
-    /// Says what an agent's sandbox must allow, and tells Claude Code's if that is in use.
+    /// Says what an agent's sandbox must allow, and sets Claude Code up if that is in use.
     fn open_sandbox(&self, context: &Context) -> Result<Vec<String>> {
         let repo = &self.session.repo;
         let author = Identity::resolve(repo, &WriteOptions::default())?;
@@ -174,9 +174,13 @@ impl NewlyMade<'_> {
                 quote::line(name)
             ))
         )];
-        if claude_sandbox::is_in_use(repo, &host(false)?) {
-            lines.push(match claude_sandbox::allow(repo, &directory, server) {
-                Ok(()) => format!("Claude Code has that now, in {}.", claude_sandbox::SETTINGS),
+        let host = host(false)?;
+        if claude_settings::is_in_use(repo, &host) {
+            lines.push(match claude_settings::set_up(repo, &host.program, &directory, server) {
+                Ok(()) => format!(
+                    "Claude Code has that now, in {}, and a hook that wakes an agent for its turn.",
+                    claude_settings::SETTINGS
+                ),
                 Err(error) => format!("Claude Code's settings stay as they are. {}", error.message),
             });
         }

@@ -4,7 +4,7 @@ use git_quorum_core::charter::RefName;
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::{counted, with_and};
-use git_quorum_team::instructions::{claude_sandbox, preview};
+use git_quorum_team::instructions::{claude_settings, preview};
 use git_quorum_team::session::settings_record::TestSettings;
 use git_quorum_team::setup::team::{NewTeam, StartingPoint};
 use git_quorum_team::{Code, Error, Result};
@@ -101,11 +101,11 @@ fn on_agents(repo: &Repo, start: &StartingPoint) -> Result<Vec<String>> {
     for problem in problems {
         lines.push(format!("Some agents will not see that line: {problem}."));
     }
-    if claude_sandbox::is_in_use(repo, &host(false)?) {
+    if claude_settings::is_in_use(repo, &host(false)?) {
         lines.push(format!(
             "In {}, Claude Code's sandbox gets the directory of your agents' own state, and your \
-             remote's host.",
-            claude_sandbox::SETTINGS
+             remote's host. A hook there wakes an agent when its change needs it.",
+            claude_settings::SETTINGS
         ));
     }
     Ok(lines)

@@ -18,6 +18,9 @@ use crate::cli::table::{Data, Examples};
 /// One member lands each decision, and the others step in after five seconds. If a hosted forge lets
 /// only a landing account push, the clone learns that from the first refusal.
 ///
+/// It tells an open Claude Code or Codex when its change needs it, and notifies your desktop when a turn
+/// is yours.
+///
 /// After `git quorum join --as NAME --request`, it first joins with that key, and installs the hooks.
 /// In a new clone, it finds the key that you have made for this team.
 ///

@@ -4,6 +4,7 @@
 mod background;
 mod caretaker;
 mod confirmed;
+mod courier;
 mod event;
 mod first_run;
 mod joining;
@@ -125,6 +126,12 @@ pub(super) fn start_for_new_team(repo: &Repo) -> std::result::Result<Vec<Note>, 
 fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> CommandResult {
     options.key = options.key.as_deref().map(shell::absolute).transpose()?;
     options.notify_command()?;
+    for command in options.resume_commands()? {
+        // In the background, a missing program must not stop the votes.
+        if !options.detached {
+            command.check(&host(false)?)?;
+        }
+    }
     if options.detached && !options.environment.is_empty() {
         // The arguments have only the names of the variables.
         options.environment = background::remembered(repo)?.environment;
@@ -186,6 +193,9 @@ fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> Comma
             "{} until you press Ctrl-C. This approves nothing: `git quorum next` lists what to review.",
             describe(&subjects)
         ));
+    }
+    if !options.once {
+        courier::start(&options, repo)?;
     }
     let supervisor = Supervisor {
         options: &options,

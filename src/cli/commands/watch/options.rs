@@ -8,6 +8,7 @@ use clap::{Args as _, FromArgMatches as _};
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::background::{WatchCommand, WatcherOptions};
+use git_quorum_team::delivery::ResumeCommand;
 use git_quorum_team::host::{Host, Notifier, Words};
 use git_quorum_team::runtime::jobs::{Checker, Confine, Launcher};
 use git_quorum_team::session::settings_record::{CONFINE_KEY, Setting, TestSettings};
@@ -44,6 +45,11 @@ pub(in crate::cli::commands) struct WatchOptions {
     /// which says whom a change is waiting for.
     #[arg(long, value_name = "COMMAND")]
     pub notify: Option<String>,
+    /// A command that resumes an agent whose conversation has ended, when its change needs it. That
+    /// spends your quota. PROGRAM is claude or codex. The words {conversation} and {message} stand for
+    /// the conversation's id and for what the agent is told. Repeat for each program.
+    #[arg(long, value_name = "PROGRAM=COMMAND", conflicts_with = "once")]
+    resume: Vec<String>,
     /// Move protected refs to the decided commits. Needs no member, and goes on after a refusal.
     #[arg(long)]
     pub land: bool,
@@ -133,6 +139,7 @@ impl WatchOptions {
     /// Returns the options that belong in the record of settings.
     pub(super) fn settings(&self) -> Vec<Setting> {
         let mut settings = Vec::from_iter(self.notify.clone().map(Setting::Notify));
+        settings.extend(self.resume.iter().cloned().map(Setting::Resume));
         if self.confine.choice() == Confine::Never {
             settings.push(Setting::UnconfinedWatcher);
         }
@@ -151,10 +158,12 @@ impl WatchOptions {
             .set_unconfined(recorded.has(&Setting::UnconfinedWatcher));
         self.warm = recorded.has(&Setting::Warm);
         self.notify = None;
+        self.resume.clear();
         self.environment.clear();
         for setting in recorded.iter() {
             match setting {
                 Setting::Notify(line) => self.notify = Some(line.clone()),
+                Setting::Resume(given) => self.resume.push(given.clone()),
                 Setting::Variable(given) => self.environment.push(given.into()),
                 _ => {}
             }
@@ -224,6 +233,16 @@ impl WatchOptions {
         })
     }
 
+    pub(super) fn resume_commands(&self) -> std::result::Result<Vec<ResumeCommand>, Failure> {
+        let parsed = self.resume.iter().map(|given| given.parse());
+        parsed
+            .collect::<std::result::Result<_, String>>()
+            .map_err(|why| {
+                Failure::of_code(Code::Usage, format!("--resume: {why}."))
+                    .hint("correct the command")
+            })
+    }
+
     /// Starts the thread for `--notify`. The command runs at the top of the working tree.
     pub(super) fn notifier(&self, repo: &Repo) -> std::result::Result<Option<Notifier>, Failure> {
         let Some(words) = self.notify_command()? else {
@@ -271,6 +290,7 @@ impl WatchOptions {
         arguments.extend(self.members.iter().map(|it| format!("--as={it}")));
         arguments.extend(self.key.iter().map(|it| format!("--key={}", it.display())));
         arguments.extend(self.notify.iter().map(|it| format!("--notify={it}")));
+        arguments.extend(self.resume.iter().map(|given| format!("--resume={given}")));
         arguments.extend(self.remote.iter().map(|it| format!("--remote={it}")));
         WatcherOptions {
             command,

@@ -2,6 +2,8 @@
 
 mod closings;
 mod database;
+mod deliveries;
+mod desktop;
 mod early_tests;
 mod test_options;
 mod whole_reviews;

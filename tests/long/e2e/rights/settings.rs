@@ -172,3 +172,18 @@ fn a_secret_reaches_the_tests_but_not_the_arguments_of_the_watcher() {
         || her.works("git quorum status"),
     );
 }
+
+#[test]
+fn only_she_can_give_the_watcher_a_command_that_resumes_agents() {
+    let team = Shared::locked(app());
+    let option = "--resume 'codex=true {message}'";
+    let said = team
+        .her
+        .works(&format!("git quorum team watch --background {option} 2>&1"));
+    assert!(said.contains("ignores this: add --resume"), "{said}");
+    assert!(!arguments_of_watcher(&team.her).contains("--resume"));
+
+    assert!(confirm(&team, option).contains(&format!("add {option}")));
+    team.her.works("git quorum team watch --background");
+    assert!(arguments_of_watcher(&team.her).contains("--resume=codex=true {message}"));
+}

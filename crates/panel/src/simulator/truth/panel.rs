@@ -1,7 +1,7 @@
 //! A panel of four reviewers in direct mode, with crashes and an owner who steps in.
 
 use git_quorum_core::id::EntryId;
-use git_quorum_team::changes::messages::notice_format::Notice;
+use git_quorum_team::changes::messages::notice_format::{Claim, Notice};
 
 use super::{Contents, Log, Trial, audit, bypass, in_turn, judge, ledger_at};
 use crate::service::panel::planner::Work;
@@ -145,7 +145,7 @@ impl Script {
 
     fn name_branch(&mut self, id: EntryId) {
         let author = self.world.tally().proposal(id).unwrap().author.to_string();
-        let notice = Notice::FromBranch(&format!("{author}/topic")).on(id);
+        let notice = Notice::FromBranch(Claim::of_branch(&format!("{author}/topic"))).on(id);
         self.world.say(&author, vec![notice]).unwrap();
     }
 

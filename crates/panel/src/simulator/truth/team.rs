@@ -6,7 +6,7 @@ use git_quorum_core::charter::{
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{CharterProposal, Review, Statement, Verdict};
 use git_quorum_team::changes::landing::renew::vote_and_renew;
-use git_quorum_team::changes::messages::notice_format::Notice;
+use git_quorum_team::changes::messages::notice_format::{Claim, Notice};
 use git_quorum_team::charter::file::{RulesInput, assemble_in};
 
 use super::{Contents, Log, Trial, audit, bypass, in_turn, judge, ledger_at, slander};
@@ -131,7 +131,7 @@ impl Team {
             Story::Lies => {
                 let lies = vec![
                     slander(id, &[&VOTERS[..], &[TESTS]].concat()),
-                    Notice::FromBranch("stolen").on(id),
+                    Notice::FromBranch(Claim::of_branch("stolen")).on(id),
                 ];
                 self.world.say(critic, lies).unwrap();
                 self.log.note(&title, format!("approval by {critic}"));

@@ -26,8 +26,8 @@ const GRACE: Duration = Duration::from_secs(2);
 const QUEUED: usize = 16;
 /// How long a runner may take to show that it works.
 const PROBE_TIME: Duration = Duration::from_secs(60);
-/// How much of the output of a probe is kept, in bytes.
-const PROBE_BYTES: usize = 1 << 16;
+/// How much of the output of a probe or of the user's own command is kept, in bytes.
+const END_BYTES: usize = 1 << 16;
 /// How much of the output of a broken runner an error quotes.
 const QUOTED_CHARACTERS: usize = 400;
 
@@ -226,16 +226,49 @@ impl Launch<'_> {
             &[prefix, &words].concat(),
             limit,
             Streams::default(),
-            &mut |piece| {
-                printed.extend_from_slice(piece);
-                printed.drain(..printed.len().saturating_sub(PROBE_BYTES));
-            },
+            &mut |piece| keep_end(&mut printed, piece),
         )?;
         Ok(Probe {
             ending: ran.ending,
             printed: String::from_utf8_lossy(&printed).trim().to_owned(),
         })
     }
+}
+
+impl IsolatedCommand {
+    /// Runs the user's own command in `directory`, with all variables of the request, also those that
+    /// lead to keys. It ends with this process. Returns how it ended, and the end of its output.
+    ///
+    /// # Errors
+    /// If the command cannot be started.
+    pub fn run_as_user(&self, directory: &Path) -> Result<(Ending, Vec<u8>), StartError> {
+        let program = self.command.first().cloned().unwrap_or_default();
+        let mut command = Command::new(&program);
+        command
+            .args(self.command.iter().skip(1))
+            .current_dir(directory)
+            .env_clear()
+            .envs(self.environment.iter().cloned())
+            .env("PWD", directory);
+        let mut printed = Vec::new();
+        let never = AtomicBool::new(false);
+        let ran = run_to_end(
+            command,
+            Streams::default(),
+            self.time_limit,
+            &never,
+            &mut |piece| {
+                keep_end(&mut printed, piece);
+            },
+        );
+        let ran = ran.map_err(|source| StartError::new(&program, directory, source))?;
+        Ok((ran.ending, printed))
+    }
+}
+
+fn keep_end(printed: &mut Vec<u8>, piece: &[u8]) {
+    printed.extend_from_slice(piece);
+    printed.drain(..printed.len().saturating_sub(END_BYTES));
 }
 
 /// What a runner did with a command of ours.

@@ -239,7 +239,9 @@ pub(super) fn unblock_tasks(
     for (change, impediment) in blocked {
         let reason = impediment.reason();
         // Each change needs an agent of its own.
-        if **impediment == Impediment::AgentGone || tasks.iter().all(|task| task.reason != reason) {
+        if matches!(impediment, Impediment::AgentGone(_))
+            || tasks.iter().all(|task| task.reason != reason)
+        {
             let step = step_to_unblock(session, change.change_id, impediment);
             tasks.push(Task {
                 reason,

@@ -16,6 +16,7 @@ use git_quorum_repository::repo::Repo;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::author_turn::causes_in_state;
 use super::progress::Complaint;
 use crate::Result;
 use crate::changes::discussion::closing::closed_by;
@@ -30,10 +31,12 @@ use crate::changes::messages::notice_format::NoticeKind;
 use crate::changes::reading::cited_lines::{QUOTED_LINES, lines_at};
 use crate::changes::reading::moved_places::MovedPlaces;
 use crate::changes::standing::origins::Origins;
+use crate::changes::standing::proposal::ProposalView;
 use crate::changes::versions::replacements::{replaced_changes, revisions, successor};
 use crate::changes::versions::request_versions::{
     SignedReview, comments_of_version, rejections_of_version, reviews_of_version,
 };
+use crate::changes::workspace::agent_records::AgentRecord;
 use crate::changes::workspace::commits::changes_below;
 use crate::list::Bounded;
 use crate::logs::{FailureLog, LogName};
@@ -172,7 +175,7 @@ fn key_of(change: EntryId, entry: EntryId) -> String {
     format!("{change} {entry}")
 }
 
-fn memo_of<'a>(author: &MemberName, repo: &'a Repo) -> Memo<'a> {
+pub(crate) fn memo_of<'a>(author: &MemberName, repo: &'a Repo) -> Memo<'a> {
     Memo::named(&format!("feedback-shown-{author}"), repo)
 }
 
@@ -193,19 +196,25 @@ impl Feedback {
                 own.push(change);
             }
         }
+        let mut new_keys = BTreeSet::new();
         for change in own {
             let repeated = open_remarks(session, author, change, &messages);
             messages.extend(repeated);
+            // The same output shows the state, so the watcher need not tell the agent of that.
+            if changes.contains(&change) && AgentRecord::exists(&session.repo, change) {
+                let view = session.view_without_rivals(session.latest_version(change))?;
+                new_keys.extend(causes_in_state(session, &view));
+            }
         }
-        if messages.is_empty() {
-            return Ok(Self::default());
+        if !messages.is_empty() {
+            let origins = Origins::of(session)?;
+            messages.retain(|message| !origins.is_elsewhere(message.present_change()));
         }
-        let origins = Origins::of(session)?;
-        messages.retain(|it| !origins.is_elsewhere(it.present_change()));
         let feedback = fitting(tally, messages);
-        let new = feedback.shown.iter().filter(|it| it.is_new);
+        let new = feedback.shown.iter().filter(|message| message.is_new);
+        new_keys.extend(new.map(Message::key));
         Ok(Self {
-            new_keys: new.map(Message::key).collect(),
+            new_keys,
             author: Some(author.clone()),
             feedback,
         })
@@ -251,6 +260,40 @@ impl Feedback {
         if let Some(author) = &self.author {
             memo_of(author, repo).add(self.new_keys.iter().cloned());
         }
+    }
+}
+
+/// What a change asks of its author now.
+#[derive(Debug, Clone)]
+pub(crate) struct AuthorTurn {
+    /// Never empty.
+    pub causes: BTreeSet<String>,
+    /// Whether a command has shown her all of them.
+    pub is_shown: bool,
+    /// Whether she only has to stop.
+    pub is_closing: bool,
+}
+
+impl AuthorTurn {
+    /// Returns `None` if the change needs nothing. A comment is a cause only until it is shown.
+    pub(crate) fn of(session: &Session, view: &ProposalView) -> Result<Option<Self>> {
+        let shown = BTreeSet::from_iter(memo_of(&view.proposer, &session.repo).lines());
+        let mut causes = causes_in_state(session, view);
+        if !view.status.standing.has_ended() {
+            for message in due_messages(session, &view.proposer, view.change_id, &shown)? {
+                if message.is_new && message.asks_for_answer {
+                    causes.insert(message.key());
+                }
+            }
+        }
+        if causes.is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(Self {
+            is_shown: causes.is_subset(&shown),
+            is_closing: closed_by(&session.loaded.tally, view.id).is_some(),
+            causes,
+        }))
     }
 }
 

@@ -11,6 +11,7 @@ use git_quorum_core::ledger::Verdict;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::approver::is_approver;
 use crate::change_step::ChangeStep;
 use crate::changes::attention::{NeedKind, need_of_change, owner_of};
 use crate::changes::checks::failures::{failed_version, failures, signed_report};
@@ -60,6 +61,9 @@ pub struct Progress {
     /// Whether a voter has said nothing yet about a change that another one rejects.
     #[serde(skip)]
     pub may_get_findings: bool,
+    /// Whether it is pending, and all turns are those of approvers.
+    #[serde(skip)]
+    pub awaits_only_people: bool,
     /// Whether a tool may propose the same commits again without asking.
     #[serde(skip)]
     pub is_repeatable: bool,
@@ -144,6 +148,7 @@ impl Progress {
             may_get_findings: stage == Stage::Objection
                 && !deciding.is_elsewhere()
                 && has_silent_reviewer(session, deciding)?,
+            awaits_only_people: stage == Stage::Pending && awaits_only_people(session, deciding)?,
             is_repeatable: stage == Stage::Outdated && is_repeatable(session, &proposal),
             proposal: proposal.clone(),
             built_on: built_on.clone(),
@@ -317,6 +322,12 @@ fn why_person(session: &Session, view: &ProposalView) -> Result<Option<String>> 
         return Ok(Some(need.reason));
     }
     Ok(status.why_author_must_stop())
+}
+
+fn awaits_only_people(session: &Session, view: &ProposalView) -> Result<bool> {
+    let (_, charter) = session.charter()?;
+    let turns = &view.status.turns;
+    Ok(!turns.is_empty() && turns.iter().all(|turn| is_approver(charter, &turn.member)))
 }
 
 fn has_silent_reviewer(session: &Session, view: &ProposalView) -> Result<bool> {

@@ -62,12 +62,55 @@ pub enum Notice<'a> {
     TeamSettings(TeamSettings),
     /// An owner names the maintainers of a single panel.
     Maintainers(Vec<Account>),
-    /// The author names the branch of her change.
-    FromBranch(&'a str),
+    /// The author says where her change comes from.
+    FromBranch(Claim<'a>),
     /// An owner carries a rejection over from the ledger that this one continues.
     Inherits(InheritedRejection),
     /// The requests up to this number may have had rejections that are lost.
     LacksHistory(u64),
+}
+
+/// Where an author says that her change comes from, as in `topic with claude`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Claim<'a> {
+    pub branch: Option<&'a str>,
+    /// The program of her agent.
+    pub program: Option<&'a str>,
+}
+
+impl<'a> Claim<'a> {
+    /// Stands for no branch. Git allows none of this name.
+    const NO_BRANCH: &'static str = "HEAD";
+
+    /// No name of a branch has a space.
+    const BEFORE_PROGRAM: &'static str = " with ";
+
+    fn parse(text: &'a str) -> Self {
+        match text.split_once(Self::BEFORE_PROGRAM) {
+            Some((branch, program)) => Self {
+                branch: (branch != Self::NO_BRANCH).then_some(branch),
+                program: Some(program),
+            },
+            None => Self::of_branch(text),
+        }
+    }
+
+    pub fn of_branch(name: &'a str) -> Self {
+        Self {
+            branch: Some(name),
+            program: None,
+        }
+    }
+}
+
+impl fmt::Display for Claim<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.branch.unwrap_or(Self::NO_BRANCH))?;
+        match self.program {
+            Some(program) => write!(f, "{}{program}", Self::BEFORE_PROGRAM),
+            None => Ok(()),
+        }
+    }
 }
 
 /// Why a member calls for a person.
@@ -194,7 +237,7 @@ impl<'a> Notice<'a> {
             }
             NoticeKind::Overrules => Self::Overrules(serde_json::from_str(rest).ok()?),
             NoticeKind::Maintainers => Self::Maintainers(serde_json::from_str(rest).ok()?),
-            NoticeKind::FromBranch => Self::FromBranch(rest),
+            NoticeKind::FromBranch => Self::FromBranch(Claim::parse(rest)),
             NoticeKind::Inherits => {
                 let (json, text) = rest.split_once('\n')?;
                 let mut rejection: InheritedRejection = serde_json::from_str(json).ok()?;
@@ -240,10 +283,10 @@ impl<'a> Notice<'a> {
     pub fn text(&self) -> String {
         let rest = match self {
             Self::NeedsPerson(reason) => reason.to_string(),
-            Self::NeedsNoPerson(text)
-            | Self::CouldNotReview(text)
-            | Self::HoldsApproval(text)
-            | Self::FromBranch(text) => (*text).to_owned(),
+            Self::NeedsNoPerson(text) | Self::CouldNotReview(text) | Self::HoldsApproval(text) => {
+                (*text).to_owned()
+            }
+            Self::FromBranch(claim) => claim.to_string(),
             Self::CouldNotCheck {
                 check,
                 cause,

@@ -4,7 +4,6 @@ use git_quorum_core::charter::{MemberName, RefName};
 use git_quorum_core::consensus::Need;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::hint::Hint;
-use git_quorum_repository::quote::shell_path;
 
 use super::branch::Branch;
 use super::needed_rebase::needed_rebase;
@@ -14,7 +13,6 @@ use crate::changes::discussion::former_members::present_name;
 use crate::changes::refs::bypass::bypass_at;
 use crate::changes::standing::blocker::Blocker;
 use crate::changes::standing::lost::lost_proposal;
-use crate::changes::standing::origins::Origins;
 use crate::changes::standing::proposal::ProposalView;
 use crate::changes::standing::turn::{Actor, Duty, Impediment};
 use crate::changes::standing::value::Standing;
@@ -231,15 +229,10 @@ pub(crate) fn step_to_unblock(
     let show = ChangeStep::Other(hints::show(change));
     match impediment {
         Impediment::WatcherStopped(_) => ChangeStep::Other(Hint::command(hints::START_WATCHER)),
-        Impediment::AgentGone => {
-            // If the records cannot be read, `next` reports that to the agent.
-            let origins = Origins::of(session).unwrap_or_default();
-            let command = match origins.other_worktree(change) {
-                Some(worktree) => format!("git -C {} quorum next", shell_path(worktree)),
-                None => "git quorum next".to_owned(),
-            };
-            ChangeStep::after("give an agent the task that this prints", command)
-        }
+        Impediment::AgentGone(_) => ChangeStep::after(
+            "paste this to an agent",
+            format!("git quorum next {}", change.short()),
+        ),
         Impediment::WorkingTree(blocked) => ChangeStep::Other(blocked.hint.clone()),
         Impediment::RefMoved(name) => step_when_stuck(session, name).unwrap_or(show),
         Impediment::NoResult(_) => ChangeStep::after(

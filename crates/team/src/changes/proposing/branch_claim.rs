@@ -1,44 +1,59 @@
-//! Signs the name of a change's branch (`ledger-spec/records.md`, section 6). Agents that share a
-//! key are one member, so nothing else in the ledger tells them apart.
+//! Signs the names of a change's branch and of its agent's program (`ledger-spec/records.md`, section 6).
+//! Agents that share a key are one member, so nothing else in the ledger tells them apart.
 
 use git_quorum_core::charter::RefName;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::repo::{Repo, valid_ref_name};
 
 use crate::approver::only_proposes;
-use crate::changes::messages::notice_format::Notice;
+use crate::changes::messages::notice_format::{Claim, Notice};
 use crate::changes::planning::propose_request::Target;
 use crate::{Result, Writer};
 
-/// Names the branch that a new proposal was made from, if there is one.
-pub(super) fn claim_target(writer: &mut Writer, id: EntryId, target: &Target) -> Result<()> {
+/// Names the branch that a new proposal was made from, and the program that has made it.
+pub(super) fn claim_target(
+    writer: &mut Writer,
+    id: EntryId,
+    target: &Target,
+    program: Option<&str>,
+) -> Result<()> {
     match target {
-        Target::Commit(revision) | Target::Merge(revision) => claim_branch(writer, id, revision),
+        Target::Commit(revision) | Target::Merge(revision) => {
+            claim_branch(writer, id, revision, program)
+        }
         Target::Rewrite(_) | Target::Delete => Ok(()),
     }
 }
 
 /// The same for a revision. The name of a protected branch would say nothing about the author.
-pub(super) fn claim_branch(writer: &mut Writer, id: EntryId, revision: &str) -> Result<()> {
+pub(super) fn claim_branch(
+    writer: &mut Writer,
+    id: EntryId,
+    revision: &str,
+    program: Option<&str>,
+) -> Result<()> {
     let session = writer.session();
     let (_, charter) = session.charter()?;
-    let is_agent_of_team = session.repo.is_linked_worktree()
+    let is_agent_of_team = (session.repo.is_linked_worktree() || program.is_some())
         && only_proposes(charter, writer.member())
         && charter.version().has_comments;
     if !is_agent_of_team && !session.is_author_of_panel() {
         return Ok(());
     }
+    let name = name_of_work(&session.repo, revision)?;
+    let mut branch = None;
     // Git allows characters in a name that a ledger refuses, and that must not stop the proposal.
-    if let Some(name) = name_of_work(&session.repo, revision)?
-        && !session.covers(&name)?
+    if let Some(name) = &name
+        && !session.covers(name)?
         && name
             .chars()
-            .all(|it| it.is_ascii_graphic() || it.is_alphanumeric())
+            .all(|letter| letter.is_ascii_graphic() || letter.is_alphanumeric())
     {
-        writer.append(
-            vec![Notice::FromBranch(RefName::shorten(&name)).on(id)],
-            None,
-        )?;
+        branch = Some(RefName::shorten(name));
+    }
+    if branch.is_some() || program.is_some() {
+        let notice = Notice::FromBranch(Claim { branch, program });
+        writer.append(vec![notice.on(id)], None)?;
     }
     Ok(())
 }

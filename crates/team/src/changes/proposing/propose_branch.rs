@@ -22,6 +22,7 @@ use crate::changes::planning::survey::Survey;
 use crate::changes::reviewing::review::withdraw_closed;
 use crate::changes::signing::draft::approve;
 use crate::changes::standing::proposal::ProposalView;
+use crate::changes::workspace::agent_records::AgentRecord;
 use crate::changes::workspace::stack_files::{BranchRecord, Lower};
 use crate::{Code, Context, Result, Session, Writer};
 
@@ -77,6 +78,7 @@ pub fn propose_branch(
     };
     let session = writer.session();
     submitted.plan = planned.view(writer, Some(&submitted))?;
+    remember_agent(session, context, &submitted);
     let revised = planned.revised_levels();
     for &id in &planned.plan.landed_anyway {
         submitted.remarks.push(format!(
@@ -104,6 +106,21 @@ pub fn propose_branch(
         }
     }
     Ok(submitted)
+}
+
+/// Records the conversation that has proposed a branch, so that a watcher can tell it of its turns.
+fn remember_agent(session: &Session, context: &Context, submitted: &Submitted) {
+    if let Some(agent) = &context.coding_agent
+        && let Some(conversation) = &agent.conversation
+        // A panel has no watcher, which would remove the records again.
+        && !session.is_author_of_panel()
+    {
+        let levels = submitted.plan.levels.iter();
+        let ids = levels.filter_map(|level| level.change_id);
+        for id in ids.chain([session.change_id(submitted.id)]) {
+            AgentRecord::write(&session.repo, id, conversation);
+        }
+    }
 }
 
 /// Rebases and proposes the author's other branches that are built on a revised change. Returns what

@@ -141,7 +141,7 @@ fn propose_one(writer: &mut Writer) -> Result<bool> {
         match sign(writer, &mut record) {
             Ok(Some(id)) => {
                 if let Some(branch) = Origins::of(writer.session())?.branch(record.id()) {
-                    claim_branch(writer, id, branch)?;
+                    claim_branch(writer, id, branch, None)?;
                 }
                 approve_own(writer, id, &record.intent)?;
                 record.stage = Stage::Proposed(id);

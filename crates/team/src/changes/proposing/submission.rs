@@ -75,6 +75,8 @@ struct Resolved {
     rests_on: Option<Unsigned>,
     seconds: u64,
     examine_ci: Option<ExamineCi>,
+    /// The name of the agent's program.
+    program: Option<&'static str>,
     run: Run,
 }
 
@@ -265,6 +267,10 @@ impl Resolved {
             rests_on,
             seconds: context.clock.entry_time(),
             examine_ci: context.examine_ci,
+            program: context
+                .coding_agent
+                .as_ref()
+                .map(|agent| agent.program.name),
             run,
         })
     }
@@ -422,7 +428,7 @@ impl Staged {
                 repeats.retain(|old| *old != id);
                 withdraw_once(writer, &repeats)?;
                 if !existing {
-                    claim_target(writer, id, &level.step.request.target)?;
+                    claim_target(writer, id, &level.step.request.target, level.program)?;
                 }
                 approve_own(writer, id, intent)?;
                 if let Some(commit) = commit {

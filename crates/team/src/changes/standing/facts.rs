@@ -9,6 +9,7 @@ use crate::changes::refs::conflict_queue::ConflictQueue;
 use crate::changes::refs::ref_standing::Route;
 use crate::changes::refs::renewable::NotRenewable;
 use crate::changes::versions::proposal_state::ProposalState;
+use crate::changes::workspace::attendance::AgentState;
 use crate::session::blocked_landing::BlockedLanding;
 use crate::session::watch_mark::GivenUp;
 
@@ -34,8 +35,8 @@ pub(super) struct ChangeFacts {
     pub is_unreadable: bool,
     /// Whether it has lost its slot, and a watcher of this clone will renew it for its tests.
     pub awaits_renewal: bool,
-    /// Whether an agent of this clone has proposed it, and is no longer there.
-    pub is_unattended: bool,
+    /// What has become of its agent, if it waits for that.
+    pub agent: AgentState,
 }
 
 impl ChangeFacts {
@@ -51,7 +52,7 @@ impl ChangeFacts {
             conflicts_on_forge: false,
             is_unreadable: false,
             awaits_renewal: false,
-            is_unattended: false,
+            agent: AgentState::Unknown,
         }
     }
 }

@@ -16,6 +16,7 @@ use crate::changes::discussion::former_members::present_name;
 use crate::changes::versions::proposal_state::ProposalState;
 use crate::changes::versions::rivals::{KnownRivals, conflicting_rivals};
 use crate::changes::versions::stacks::{waiting_in_stacks, waits_for_lower};
+use crate::changes::workspace::deliveries::Deliveries;
 use crate::error::Result;
 use crate::list::Bounded;
 use crate::session::Session;
@@ -120,6 +121,19 @@ pub fn held_up_changes(session: &Session) -> Result<Vec<ProposalView>> {
         views.push(view_with(&reader, id)?);
     }
     views.retain(|view| !view.status.standing.has_ended());
+    Ok(views)
+}
+
+/// Returns the changes whose agents have been told or started, and have yet to revise them.
+pub fn changes_with_agents(session: &Session) -> Result<Vec<ProposalView>> {
+    let mut views = Vec::new();
+    // The watcher reports a file that it cannot read.
+    for (change, delivery) in Deliveries::read(&session.repo).unwrap_or_default().0 {
+        if delivery.is_due && session.loaded.tally.proposal(change).is_some() {
+            views.push(session.view_without_rivals(session.latest_version(change))?);
+        }
+    }
+    views.retain(|view| view.status.agent.is_some());
     Ok(views)
 }
 

@@ -22,7 +22,7 @@ use crate::changes::refs::ref_standing::{RefStanding, ref_standing, standing_of}
 use crate::changes::refs::renewable::why_not_renewed;
 use crate::changes::versions::proposal_state::ProposalState;
 use crate::changes::versions::stacks::{has_approvers, waits_for_lower};
-use crate::changes::workspace::attendance::Attendance;
+use crate::changes::workspace::attendance::{AgentState, Attendance};
 use crate::changes::workspace::commits::has_commit_of;
 use crate::changes::workspace::same_work::repetition;
 use crate::changes::workspace::withheld::withheld_because_of;
@@ -114,8 +114,10 @@ impl<'a> StatusReader<'a> {
         }
         let status = status_of(tally, proposal, report, &facts, self.machine());
         // Looking for an agent reads a file for each branch, and few changes need one.
-        facts.is_unattended = status.needs_revision_now() && self.is_unattended(proposal);
-        if facts.is_unattended {
+        if status.needs_revision_now() {
+            facts.agent = self.agent_of(proposal);
+        }
+        if facts.agent != AgentState::Unknown {
             return status_of(tally, proposal, report, &facts, self.machine());
         }
         status
@@ -178,17 +180,17 @@ impl<'a> StatusReader<'a> {
         }
     }
 
-    fn is_unattended(&self, proposal: &Proposal) -> bool {
+    fn agent_of(&self, proposal: &Proposal) -> AgentState {
         let session = self.session;
         let charter = session.loaded.charter();
         let author = charter.and_then(|charter| charter.member(&proposal.author));
         if self.machine().people.is_empty()
             || author.is_none_or(|author| author.kind == MemberKind::Human)
         {
-            return false;
+            return AgentState::Unknown;
         }
         let attendance = self.attendance.get_or_init(|| Attendance::read(session));
-        attendance.is_unattended(session, session.change_id(proposal.id))
+        attendance.agent_of(session, session.change_id(proposal.id))
     }
 }
 

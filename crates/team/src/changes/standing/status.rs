@@ -22,6 +22,7 @@ use crate::changes::forge::request::RequestView;
 use crate::changes::messages::relayed::Relayed;
 use crate::changes::refs::conflict_queue::{Ahead, ConflictQueue, QueuePlace};
 pub use crate::changes::versions::proposal_state::ProposalState;
+use crate::changes::workspace::deliveries::Reached;
 
 /// Where a change stands.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -37,6 +38,9 @@ pub struct Status {
     /// Who must act now. A member's most urgent step comes first. Absent once the change has ended.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub turns: Vec<Turn>,
+    /// How its author's turn has reached an agent of this clone. Absent if it has not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub agent: Option<Reached>,
     /// What the rules still ask of members, also where it is not their turn yet.
     #[serde(skip)]
     pub(crate) dues: Vec<Due>,
@@ -145,6 +149,7 @@ impl Status {
         Self {
             state,
             standing,
+            agent: None,
             dues: Vec::new(),
             held_reviews: Vec::new(),
             turns: Vec::new(),
@@ -246,7 +251,7 @@ impl Status {
     }
 
     /// Returns whether nothing else is worth waiting for until its author has acted.
-    pub(super) fn needs_revision_now(&self) -> bool {
+    pub(crate) fn needs_revision_now(&self) -> bool {
         let stage = self.stage_of_standing();
         self.has_turn_of_author()
             && matches!(

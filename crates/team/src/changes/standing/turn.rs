@@ -6,6 +6,7 @@ use git_quorum_repository::quote;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::changes::workspace::deliveries::Absence;
 use crate::session::blocked_landing::BlockedLanding;
 
 /// What a member does when it is its turn.
@@ -54,7 +55,7 @@ pub enum Impediment {
     /// The watcher of this member belongs to this clone, and does not run.
     WatcherStopped(MemberName),
     /// The change waits for its author, and no agent is there.
-    AgentGone,
+    AgentGone(Absence),
     /// A working tree of this clone is in the way of the landing.
     WorkingTree(BlockedLanding),
     /// This ref has a value that nobody decided, or agreement on it is broken.
@@ -68,7 +69,10 @@ impl Impediment {
     pub fn reason(&self) -> String {
         match self {
             Self::WatcherStopped(member) => format!("the watcher of {member} does not run"),
-            Self::AgentGone => "it waits for its author, and no agent is at work on it".to_owned(),
+            Self::AgentGone(absence) => match absence.detail() {
+                Some(detail) => format!("no agent is listening: {detail}"),
+                None => "it waits for its author, and no agent is listening".to_owned(),
+            },
             Self::WorkingTree(blocked) => blocked.reason.clone(),
             Self::RefMoved(name) => {
                 let name = quote::line(name.short());

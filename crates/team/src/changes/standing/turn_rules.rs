@@ -17,6 +17,7 @@ use crate::approver::{approvers, is_approver};
 use crate::changes::checks::no_result::last_notice;
 use crate::changes::discussion::former_members::is_removed;
 use crate::changes::versions::stacks::is_approved;
+use crate::changes::workspace::attendance::AgentState;
 use crate::session::test_settings::has_approvals_of_quorum;
 
 /// Gives the turns of a change to their holders. A batched or stacked change may be left without one,
@@ -58,6 +59,9 @@ pub(super) fn add_turns(
     } = change;
     status.turns = turns;
     status.held_reviews = held_reviews;
+    if let AgentState::Reached(reached) = facts.agent {
+        status.agent = Some(reached);
+    }
 }
 
 /// A change whose turns are being handed out.
@@ -282,9 +286,9 @@ impl Change<'_> {
                     found.push(Impediment::WatcherStopped(turn.member.clone()));
                 }
                 (Duty::Revise | Duty::ProposeAgain, Actor::Member)
-                    if self.facts.is_unattended && self.status.needs_revision_now() =>
+                    if let AgentState::Gone(absence) = self.facts.agent =>
                 {
-                    found.push(Impediment::AgentGone);
+                    found.push(Impediment::AgentGone(absence));
                 }
                 _ => {}
             }

@@ -10,7 +10,7 @@ use git_quorum_core::ledger::{Comment, Entry, Verdict};
 
 use super::replacements::replaced_unchanged;
 use super::request_versions::{carried_rejections, comments_of_version, equal_proposals};
-use crate::changes::messages::notice_format::{CallReason, Notice, NoticeKind};
+use crate::changes::messages::notice_format::{CallReason, Claim, Notice, NoticeKind};
 use crate::excerpt::start_of;
 use crate::session::witnesses::Witnesses;
 
@@ -132,6 +132,11 @@ fn is_retracted(tally: &Tally, id: EntryId, call: &Entry) -> bool {
 
 /// Returns the branch that the author of a change has named first.
 pub fn claimed_branch(tally: &Tally, id: EntryId) -> Option<String> {
+    Some(claim_of(tally, id)?.branch?.to_owned())
+}
+
+/// Returns where the author of a change has first said that it comes from.
+pub(crate) fn claim_of(tally: &Tally, id: EntryId) -> Option<Claim<'_>> {
     let first = tally.proposal(tally.first_version(id))?;
     let mut comments = tally.comments(first.id);
     comments.retain(|(entry, _)| entry.member == first.author);
@@ -139,7 +144,7 @@ pub fn claimed_branch(tally: &Tally, id: EntryId) -> Option<String> {
     comments
         .iter()
         .find_map(|(_, comment)| match Notice::parse(&comment.text)? {
-            Notice::FromBranch(name) => Some(name.to_owned()),
+            Notice::FromBranch(claim) => Some(claim),
             _ => None,
         })
 }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use git_quorum_core::id::EntryId;
 
+use super::deliveries::{Absence, Deliveries, DeliveryState, Reached, has_courier};
 use super::stack_files::StackFiles;
 use crate::Session;
 use crate::session::wait_mark::last_seen_waiting;
@@ -13,9 +14,21 @@ use crate::session::wait_mark::last_seen_waiting;
 /// while it works on a fix.
 const TIME_TO_RETURN: u64 = 600;
 
-/// The git directories of the working trees that have proposed changes, by their change ids. `None`
-/// stands for one that is gone.
-pub(crate) struct Attendance(BTreeMap<EntryId, Option<PathBuf>>);
+/// What is known about the agent of a change that waits for its author.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum AgentState {
+    /// It may be at work, or the change is from another clone.
+    Unknown,
+    Reached(Reached),
+    Gone(Absence),
+}
+
+pub(crate) struct Attendance {
+    /// The git directories of the working trees that have proposed changes, by their change ids. `None`
+    /// stands for one that is gone.
+    worktrees: BTreeMap<EntryId, Option<PathBuf>>,
+    deliveries: Deliveries,
+}
 
 impl Attendance {
     pub(crate) fn read(session: &Session) -> Self {
@@ -32,20 +45,47 @@ impl Attendance {
                 worktrees.insert(files.present_id(id).unwrap_or(id), git_dir.clone());
             }
         }
-        Self(worktrees)
+        Self {
+            worktrees,
+            // The watcher reports a file that it cannot read.
+            deliveries: Deliveries::read(&session.repo).unwrap_or_default(),
+        }
     }
 
-    /// Returns whether a change was proposed in this clone, and no agent looks after it any more.
-    pub(crate) fn is_unattended(&self, session: &Session, change: EntryId) -> bool {
-        let git_dir = match self.0.get(&change) {
-            None => return false,
-            Some(None) => return true,
+    pub(crate) fn agent_of(&self, session: &Session, change: EntryId) -> AgentState {
+        let git_dir = match self.worktrees.get(&change) {
+            None => return AgentState::Unknown,
+            Some(None) => return AgentState::Gone(Absence::NoSign),
             Some(Some(git_dir)) => git_dir,
         };
         let now = session.clock.entry_time();
-        let signs_of_life = [session.time_of(change), last_seen_waiting(git_dir, now)];
+        let last_wait = last_seen_waiting(git_dir, now);
+        let mut told = None;
+        if let Some(delivery) = self.deliveries.0.get(&change)
+            && delivery.is_due
+        {
+            match delivery.state {
+                DeliveryState::Started if has_courier(&session.repo) => {
+                    return AgentState::Reached(Reached::Started);
+                }
+                // A later wait is that of an agent which a person has found.
+                DeliveryState::Stranded(absence) if last_wait <= Some(delivery.since) => {
+                    return AgentState::Gone(absence);
+                }
+                DeliveryState::Told => told = Some(delivery.since),
+                _ => {}
+            }
+        }
         // A time in the future comes from a clock that was set back, and must hide nothing.
-        let mut times = signs_of_life.into_iter().flatten();
-        times.all(|time| time.abs_diff(now) >= TIME_TO_RETURN)
+        let mut signs_of_life = [session.time_of(change), last_wait, told]
+            .into_iter()
+            .flatten();
+        let is_silent = signs_of_life.all(|time| time.abs_diff(now) >= TIME_TO_RETURN);
+        match told {
+            Some(_) if is_silent => AgentState::Gone(Absence::SilentSinceTold),
+            Some(_) => AgentState::Reached(Reached::Told),
+            None if is_silent => AgentState::Gone(Absence::NoSign),
+            None => AgentState::Unknown,
+        }
     }
 }

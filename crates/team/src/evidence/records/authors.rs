@@ -13,7 +13,7 @@ use super::testimony::Testimony;
 use crate::Result;
 use crate::changes::forge::request::is_web_address;
 use crate::changes::messages::notice_format::Observation;
-use crate::changes::versions::notices::claimed_branch;
+use crate::changes::versions::notices::claim_of;
 use crate::changes::workspace::squash_text::Message;
 use crate::evidence::merges::commits::RequestFact;
 
@@ -34,7 +34,9 @@ pub(super) fn add_author(
     match (tally.named_request(facts.proposal), observation) {
         (None, _) => {
             record.author = proposer.to_string();
-            record.branch = claimed_branch(tally, facts.proposal);
+            let claim = claim_of(tally, facts.proposal).unwrap_or_default();
+            record.branch = claim.branch.map(str::to_owned);
+            record.program = claim.program.map(str::to_owned);
         }
         (Some(_), Some(seen)) => {
             record.author.clone_from(&seen.author.login);

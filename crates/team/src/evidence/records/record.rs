@@ -69,6 +69,9 @@ pub struct ChangeRecord {
     /// The author's branch, as she names it. Absent if the ledger names none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub branch: Option<String>,
+    /// The program of the agent that proposed it, as the author names it. Absent if she names none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub program: Option<String>,
     /// The agents and people that the commits' trailers name. Nothing proves them. Absent if empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub co_authors: Vec<String>,

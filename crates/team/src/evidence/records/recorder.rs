@@ -248,6 +248,7 @@ impl<'a> Recorder<'a> {
             git_author: None,
             author_account: None,
             branch: None,
+            program: None,
             co_authors: Vec::new(),
             merged_by: None,
             merger_account: None,

@@ -47,6 +47,8 @@ pub enum Setting {
     Variable(String),
     /// The command of `--notify`.
     Notify(String),
+    /// The argument of `--resume`.
+    Resume(String),
 }
 
 impl Setting {
@@ -67,7 +69,11 @@ impl Setting {
     pub(super) fn is_option(&self) -> bool {
         matches!(
             self,
-            Self::UnconfinedWatcher | Self::Warm | Self::Variable(_) | Self::Notify(_)
+            Self::UnconfinedWatcher
+                | Self::Warm
+                | Self::Variable(_)
+                | Self::Notify(_)
+                | Self::Resume(_)
         )
     }
 }
@@ -90,6 +96,7 @@ impl fmt::Display for Setting {
                 format!("--env {}", shell_word(name))
             }
             Self::Notify(line) => format!("--notify {}", shell_word(line)),
+            Self::Resume(given) => format!("--resume {}", shell_word(given)),
         };
         f.write_str(&quote::line(&text))
     }
@@ -244,6 +251,7 @@ mod tests {
             Setting::Warm,
             Setting::Variable("A=secret".to_owned()),
             Setting::Notify("tell-me".to_owned()),
+            Setting::Resume("codex=go-on {message}".to_owned()),
         ]
     }
 

@@ -11,6 +11,8 @@ use git_quorum_repository::wording::counted;
 
 use super::keepsakes::{keep_ledger, keep_open_changes};
 use super::recorded_paths;
+use crate::changes::workspace::deliveries;
+use crate::file::remove_if_present;
 use crate::logs::LOG_REFS;
 use crate::session::agreed_ledger::Agreement;
 use crate::session::backend;
@@ -85,6 +87,7 @@ pub fn leave(repo: &Repo, context: &Context, consent: Consent) -> Result<Answer<
     for cache in BTreeSet::from([repo.cache_folder()?, repo.common_cache()?]) {
         remove_all(&cache).map_err(|error| Error::file(&cache, error))?;
     }
+    remove_if_present(&deliveries::file_of(repo)?)?;
     if let Consent(Some(agreement)) = consent {
         agreement.end()?;
     }

@@ -107,8 +107,11 @@ fn every_notice_keeps_its_bytes() {
             r#"maintainers are: [{"id":"5","login":"ann"}]"#,
         ),
         (
-            Notice::FromBranch("fix/cart"),
-            "proposed from branch: fix/cart",
+            Notice::FromBranch(Claim {
+                branch: Some("fix/cart"),
+                program: Some("codex"),
+            }),
+            "proposed from branch: fix/cart with codex",
         ),
         (Notice::Inherits(inherited), inherits.as_str()),
         (
@@ -184,5 +187,20 @@ fn only_the_whole_reason_is_a_call_for_the_daily_limit() {
     assert_eq!(CallReason::parse(text), reason);
     for quoted in [format!("r1: {text}"), format!("{text}, says r1")] {
         assert_eq!(CallReason::parse(&quoted), CallReason::Other(&quoted));
+    }
+}
+
+#[test]
+fn a_claim_may_lack_its_branch_or_its_program() {
+    let only_program = Claim {
+        branch: None,
+        program: Some("claude"),
+    };
+    for (text, claim) in [
+        ("with", Claim::of_branch("with")),
+        ("HEAD with claude", only_program),
+    ] {
+        assert_eq!(Claim::parse(text), claim);
+        assert_eq!(claim.to_string(), text);
     }
 }
