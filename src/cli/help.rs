@@ -172,6 +172,10 @@ pub(crate) const SETTINGS: &[Row] = &[
         "A further path that confined tests may read. It can have several values, and --read adds one.",
     ),
     (
+        "quorum.reviewers",
+        "The file with the programs of the team's models. --reviewer writes both.",
+    ),
+    (
         "quorum.ciTokenFile",
         "The file with the token that reads the forge's CI, for checks that name workflows or statuses.",
     ),

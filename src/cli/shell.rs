@@ -117,6 +117,12 @@ pub(crate) fn has_person() -> bool {
     environment::has_terminal() && io::stdout().is_terminal() && !is_json()
 }
 
+/// Returns the working directory, without links in its path.
+pub(crate) fn working_directory() -> git_quorum_team::Result<PathBuf> {
+    let found = std::env::current_dir().and_then(|directory| directory.canonicalize());
+    found.map_err(|error| git_quorum_team::Error::file(".".as_ref(), error))
+}
+
 /// Returns whether a person types and reads, and no agent's program says that it has started the command.
 pub(crate) fn is_her_terminal() -> bool {
     has_person() && !environment::is_run_by_agent()
@@ -245,8 +251,7 @@ pub(crate) fn fetch_if_unknown(session: &mut Session, typed: &str) -> git_quorum
 /// The working directory, from the top directory of the working tree. Empty for the top directory,
 /// and outside of the working tree.
 pub(crate) fn directory_in_tree(repo: &Repo) -> String {
-    let here = std::env::current_dir().and_then(|path| path.canonicalize());
-    let (Ok(here), Ok(top)) = (here, repo.work_dir().canonicalize()) else {
+    let (Ok(here), Ok(top)) = (working_directory(), repo.work_dir().canonicalize()) else {
         return String::new();
     };
     let directory = here.strip_prefix(top).unwrap_or(Path::new(""));

@@ -286,6 +286,29 @@ class SubscriptionCases(Cases):
         """Puts a made-up login of a subscription into the reviewer's home."""
         raise NotImplementedError
 
+    def test_it_reads_first_in_her_team(self) -> None:
+        self.clone = self.root / "hers"
+        self.clone.mkdir()
+        self.call("git", "clone", "--quiet", "../clone", ".")
+        self.call("git", "remote", "remove", "origin")
+        self.author = self.clone
+        # The settings that lead to the mock are there before `team new` adds the preset to them.
+        self.panel = self.root / "models/panel.toml"
+        self.panel.parent.mkdir()
+        self.home = self.root / "models/homes" / self.preset
+        self.write_panel(self.mock(), key=f"keys/{self.preset}")
+        self.call("git", "config", "quorum.reviewers", str(self.panel))
+        self.addCleanup(self.call, "git", "quorum", "stop")
+        new = ("team", "new", "--yes", "--no-passphrase", "--approver=ann", "--check=true")
+        self.call("git", "quorum", *new, "--reviewer", self.preset)
+        self.call("git", "switch", "--create", "topic")
+        change = self.propose("return a - b  # BUG")
+        deadline = time.monotonic() + SECONDS
+        while f"rejected by {self.preset}" not in (status := self.call("git", "quorum", "status", change)):
+            self.assertLess(time.monotonic(), deadline, status)
+            time.sleep(0.2)
+        self.assertNotIn(change[:12], self.call("git", "quorum", "next", "--as=ann"))
+
     def test_a_used_up_subscription_waits_for_the_quota(self) -> None:
         self.subscribe()
         self.write_panel(self.mock("quota"), with_key=False)

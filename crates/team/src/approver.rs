@@ -1,9 +1,12 @@
-//! Approvers: people who approve changes, but neither vote nor test (ADR 0055).
+//! Members without a vote: approvers (ADR 0055), authors, and the models that read first (ADR 0085).
 
-use git_quorum_core::charter::{Charter, Condition, Holders, MemberKind, MemberName};
+use git_quorum_core::charter::{Charter, Condition, Holders, Member, MemberKind, MemberName};
 
 /// The role of approvers, and the name of the requirement that asks for one of them.
 pub(crate) const APPROVER: &str = "approver";
+
+/// The role of models. No rule names it, so it gives them no say.
+pub const READS_FIRST: &str = "reads-first";
 
 /// Returns whether a member is a person without a vote, who approves all changes: by a role that
 /// each of them needs, or in place of the quorum.
@@ -25,9 +28,48 @@ pub fn only_proposes(charter: &Charter, name: &MemberName) -> bool {
     };
     let mut conditions = charter.rules().conditions();
     !member.vote
+        && !is_model(charter, name)
         && !charter.may_approve(name)
         && !charter.may_override(name)
         && !conditions.any(|condition| condition.by.include(member))
+}
+
+/// Returns whether a member is a program without a vote that reads changes before the others do.
+pub fn is_model(charter: &Charter, name: &MemberName) -> bool {
+    charter.member(name).is_some_and(|member| {
+        !member.vote
+            && member.kind != MemberKind::Human
+            && member.roles.iter().any(|role| role.as_str() == READS_FIRST)
+    })
+}
+
+/// Returns the models of a charter.
+pub fn models(charter: &Charter) -> Vec<&MemberName> {
+    let names = charter.members().iter().map(|member| &member.name);
+    names.filter(|name| is_model(charter, name)).collect()
+}
+
+/// Returns the people whose signature confirms settings: those who approve charters. Where only
+/// programs do that, the approvers take their place.
+pub(crate) fn confirmers(charter: &Charter) -> Vec<&Member> {
+    let mut people = Vec::from_iter(charter.members());
+    people.retain(|member| member.kind == MemberKind::Human);
+    let rule = charter.approval_of_charters();
+    if people.iter().any(|person| rule.is_held_by(person)) {
+        people.retain(|person| rule.is_held_by(person));
+    } else {
+        people.retain(|person| is_approver(charter, &person.name));
+    }
+    people
+}
+
+/// Returns whether a member may pause reviewer programs and dismiss their findings.
+pub fn directs_reviewers(charter: &Charter, name: &MemberName) -> bool {
+    let is_confirmer = !models(charter).is_empty()
+        && confirmers(charter)
+            .iter()
+            .any(|person| person.name == *name);
+    is_confirmer || charter.is_owner(name)
 }
 
 /// Returns whether a member only approves or proposes, so that nobody waits for her machine.

@@ -25,6 +25,7 @@ use crate::changes::standing::pending::note_on_stopped_watchers;
 use crate::changes::standing::private_stack::stacks;
 use crate::changes::standing::proposal::{ProposalState, ProposalView};
 use crate::changes::versions::inherited::is_inheritance;
+use crate::changes::versions::model_reviews::is_approval_of_model;
 use crate::charter::warnings::charter_warnings;
 use crate::error::Result;
 use crate::evidence::fault_view::{FaultView, evidence_of, first_faults};
@@ -318,6 +319,7 @@ fn discounted(session: &Session, about: Option<EntryId>, limit: usize) -> Bounde
         };
         match about {
             _ if is_consent(tally, &entry.member, statement) => false,
+            _ if is_approval_of_model(tally, entry.charter, &entry.member, statement) => false,
             Some(id) => statement.proposal_in(entry.id) == Some(id),
             // These notices have their effect before the first proposal, when no rule counts them.
             None => {

@@ -5,6 +5,7 @@ mod ci;
 mod defaults;
 mod health;
 mod machines;
+mod models;
 mod text;
 
 use git_quorum_gate::doctor::{Diagnosis, RepositoryKind, Status};
@@ -120,6 +121,7 @@ pub(crate) fn run(args: DoctorArgs) -> CommandResult {
                     diagnosis.findings.extend(checks::findings(&session)?);
                 }
             }
+            diagnosis.findings.extend(models::findings(&session)?);
             ci::examine(&session, charter, &mut diagnosis.findings)?;
         }
         roster = panel::roster(&session)?;

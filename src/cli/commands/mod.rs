@@ -68,6 +68,8 @@ use super::panel::commands::{dashboard, machines, pause, preview, serve, start};
 use super::table::{Commands as _, command_table};
 use super::{help, style};
 pub(crate) use hook::HookArgs;
+#[cfg(feature = "panel")]
+pub(super) use watch::start_team_watcher;
 pub(super) use watch::wait_for_clone;
 
 impl Command {

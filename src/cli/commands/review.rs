@@ -327,15 +327,14 @@ pub(crate) fn judge(
         }
         notes.extend(note_on_renewal(session, typed)?);
         let mut review = ReviewRequest {
-            proposal,
             verdict: Some(verdict),
-            summary: text.clone(),
             evidence: args.evidence.clone(),
             remarks: check_remarks(session, proposal, &typed_remarks)?,
             replies: args.remarks.replies(),
             anyway: approval.anyway,
             overrules: overrules.clone(),
             overrides: approval.overrides,
+            ..ReviewRequest::new(proposal, text.clone())
         };
         if args.closes {
             review.summary = closing_text(&session.loaded.tally, proposal, &member, &text)?;

@@ -4,17 +4,19 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::{Member, MemberName};
 use git_quorum_repository::repo::Repo;
 use git_quorum_team::changes::agenda::progress::Progress;
 use git_quorum_team::changes::attention::Need;
 use git_quorum_team::changes::attention::takeover::notice;
 use git_quorum_team::changes::forge::roster::MachineRoster;
 use git_quorum_team::changes::reviewing::response::ProposalAnswer;
+use git_quorum_team::host::Host;
 use git_quorum_team::{Answer, Code, Error, Result, Session};
 
-use super::interface::{Panel, ProgramReview};
+use super::interface::{ModelProposal, Panel, ProgramReview};
 use crate::cli::style::Text;
-use crate::cli::{CommandResult, shell};
+use crate::cli::{CommandResult, Failure, shell};
 
 const MISSING: &str = "This build of git-quorum has no panel, so nothing was changed.";
 
@@ -59,6 +61,31 @@ pub(crate) fn prompt(_: ProgramReview<'_>) -> Result<String> {
 
 pub(crate) fn review(_: ProgramReview<'_>) -> Result<(Answer<ProposalAnswer>, String)> {
     Err(refusal())
+}
+
+pub(crate) fn offer_model() -> Result<Option<String>> {
+    Ok(None)
+}
+
+pub(crate) fn set_up_models(_: &[String], _: bool) -> std::result::Result<Vec<Member>, Failure> {
+    Err(refusal().into())
+}
+
+pub(crate) fn add_model(_: String, _: ModelProposal) -> CommandResult {
+    Err(refusal().into())
+}
+
+pub(crate) fn voting_reviewers(_: &Session) -> Result<Vec<MemberName>> {
+    Ok(Vec::new())
+}
+
+/// No model runs, so nobody waits for one.
+pub(crate) struct ModelThread;
+
+impl ModelThread {
+    pub(crate) fn start(_: &Repo, _: Host) -> Self {
+        Self
+    }
 }
 
 pub(crate) fn stop_service() -> CommandResult {

@@ -118,3 +118,14 @@ pub(crate) struct ProgramReview<'a> {
     /// The first digits of the proposal's id.
     pub proposal: &'a str,
 }
+
+/// How to propose the charter that admits new models.
+#[derive(Default)]
+#[cfg_attr(not(feature = "panel"), expect(dead_code, reason = "it is refused"))]
+pub(crate) struct ModelProposal {
+    /// `None` for a title that names the models.
+    pub title: Option<String>,
+    pub description: String,
+    pub withholds_approval: bool,
+    pub write: WriteOptions,
+}

@@ -5,14 +5,15 @@
 
 mod interface;
 
-pub(crate) use interface::{Panel, ProgramReview};
+pub(crate) use interface::{ModelProposal, Panel, ProgramReview};
 
 #[cfg(not(feature = "panel"))]
 mod absent;
 #[cfg(not(feature = "panel"))]
 pub(crate) use absent::{
-    Health, await_delivery, commands, export, finish_moves, has_directory, of_clone, prompt,
-    remove, require, review, roster, stop_service, takeover,
+    Health, ModelThread, add_model, await_delivery, commands, export, finish_moves, has_directory,
+    of_clone, offer_model, prompt, remove, require, review, roster, set_up_models, stop_service,
+    takeover, voting_reviewers,
 };
 
 #[cfg(feature = "panel")]
@@ -26,6 +27,10 @@ mod home;
 #[cfg(feature = "panel")]
 mod local;
 #[cfg(feature = "panel")]
+mod model_thread;
+#[cfg(feature = "panel")]
+mod models;
+#[cfg(feature = "panel")]
 mod person;
 #[cfg(feature = "panel")]
 mod program_review;
@@ -37,6 +42,8 @@ pub(crate) mod texts;
 pub(crate) use self::{
     forge_wait::await_delivery,
     local::{Health, finish_moves, of_clone, require, roster, takeover},
+    model_thread::ModelThread,
+    models::{add_model, offer_model, set_up_models, voting_reviewers},
     program_review::{prompt, review},
     stop::{export, has_directory, remove, stop_service},
 };

@@ -13,7 +13,7 @@ use zeroize::Zeroizing;
 use crate::cli::panel::home::home;
 use crate::cli::run_options::host;
 use crate::cli::terminal::{self, failed};
-use crate::cli::{CommandResult, environment, progress, shell};
+use crate::cli::{Failure, environment, progress, shell};
 
 /// How often she may give an empty passphrase.
 const ATTEMPTS: usize = 3;
@@ -23,10 +23,10 @@ const ATTEMPTS: usize = 3;
 struct Terminal(Arc<Mutex<Option<Zeroizing<String>>>>);
 
 /// Runs an action in the clone of the working directory. With `owner_key`, nobody is asked.
-pub(crate) fn at_site(
+pub(crate) fn at_site<T>(
     owner_key: Option<&Path>,
-    action: impl FnOnce(&Site<'_>) -> CommandResult,
-) -> CommandResult {
+    action: impl FnOnce(&Site<'_>) -> std::result::Result<T, Failure>,
+) -> std::result::Result<T, Failure> {
     let owner_key = owner_key.map(shell::absolute).transpose()?;
     let terminal = (owner_key.is_none() && environment::has_terminal()).then(Terminal::default);
     let mut context = shell::context();

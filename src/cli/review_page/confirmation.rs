@@ -102,6 +102,18 @@ fn listing(all: &[Finished]) -> Text {
         for reply in &finished.review.replies {
             text.append(reply_lines(finished, reply));
         }
+        for (tracked, why) in finished
+            .dismissed
+            .iter()
+            .zip(finished.review.dismissals.values())
+        {
+            let heading = format!(
+                "dismiss the finding of {}: {}",
+                tracked.member, tracked.finding
+            );
+            text.append(Text::from("\n    ").with(Role::Heading, quote::line(&heading)));
+            text.push_str(&Untrusted(why).barred());
+        }
     }
     let plain = text.plain();
     if plain.lines().map(|it| it.len() / 80 + 1).sum::<usize>() > LINES_AT_A_GLANCE {

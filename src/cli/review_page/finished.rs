@@ -6,7 +6,9 @@ use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::counted;
+use git_quorum_team::approver::directs_reviewers;
 use git_quorum_team::changes::discussion::closing::closing_text;
+use git_quorum_team::changes::discussion::finding_state::{TrackedFinding, findings_of};
 use git_quorum_team::changes::discussion::remark::Remark;
 use git_quorum_team::changes::discussion::remark_list::MOST_REMARKS;
 use git_quorum_team::changes::discussion::thread_reply::ThreadReply;
@@ -32,6 +34,8 @@ pub(super) struct Finished {
     pub review: ReviewRequest,
     /// The remarks to which she can reply.
     pub threads: Vec<Thread>,
+    /// The findings that she dismisses.
+    pub dismissed: Vec<TrackedFinding>,
     /// What she should know before she signs.
     pub warnings: Vec<String>,
 }
@@ -94,14 +98,16 @@ impl Finished {
             },
             warnings: Vec::from_iter(why_no_review(session, &view, Some(&reviewer.member))),
             threads: threads(tally, version),
+            dismissed: Vec::new(),
             draft,
             choice,
             change: view,
         };
         finished.add_items(session)?;
+        finished.find_dismissed(session, reviewer)?;
         let review = &mut finished.review;
         check_replies(tally, version, &reviewer.member, &review.replies)?;
-        let count = review.remarks.len() + review.replies.len();
+        let count = review.remarks.len() + review.replies.len() + review.dismissals.len();
         if count > MOST_REMARKS {
             return Err(refusal(&format!(
                 "A review has at most {MOST_REMARKS} remarks."
@@ -158,6 +164,10 @@ impl Finished {
                         });
                     }
                 }
+                Some(Content::Dismissal { finding, words }) => {
+                    let why = Vec::from_iter(words.split_whitespace()).join(" ");
+                    self.review.dismissals.insert(finding, plain_words(&why));
+                }
                 Some(Content::Verdict { .. }) | None => {}
             }
         }
@@ -166,6 +176,36 @@ impl Finished {
         }
         summaries.retain(|it| !it.is_empty());
         self.review.summary = summaries.join("\n\n");
+        Ok(())
+    }
+
+    /// Looks up the findings that she dismisses, so that the terminal can show them.
+    fn find_dismissed(&mut self, session: &Session, reviewer: &Reviewer) -> Result<()> {
+        if self.review.dismissals.is_empty() {
+            return Ok(());
+        }
+        let tally = &session.loaded.tally;
+        let (_, charter) = session.charter()?;
+        if !directs_reviewers(charter, &reviewer.member) {
+            return Err(refusal(
+                "Only a person who approves the charter can dismiss a finding.",
+            ));
+        }
+        // Her draft follows a revision, so the finding can be about an earlier version.
+        let versions = lineage_of(tally, self.change.change_id);
+        let all = Vec::from_iter(
+            versions
+                .into_iter()
+                .flat_map(|id| findings_of(tally, charter, id)),
+        );
+        for id in self.review.dismissals.keys() {
+            let Some(found) = all.iter().find(|finding| finding.id == *id) else {
+                return Err(refusal(
+                    "It dismisses a finding that this change does not have.",
+                ));
+            };
+            self.dismissed.push(found.clone());
+        }
         Ok(())
     }
 

@@ -14,6 +14,7 @@ use git_quorum_repository::interrupt;
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::counted;
+use git_quorum_team::approver::models;
 use git_quorum_team::changes::reading::unchanged_levels::levels_of_stack;
 use git_quorum_team::changes::versions::replacements::successor;
 use git_quorum_team::{Code, Error, Session, hints};
@@ -62,7 +63,7 @@ pub(crate) fn review_in_page(request: PageReview) -> CommandResult {
             let waiting =
                 Reader::open(repo.clone(), None, &shell::context())?.waiting(&reviewer.member)?;
             if waiting.changes.is_empty() && waiting.bypasses.is_empty() && !request.waits {
-                return nothing_to_read(&waiting);
+                return nothing_to_read(&waiting, !models(session.charter()?.1).is_empty());
             }
             headline(&waiting)
         }
@@ -102,11 +103,12 @@ pub(crate) fn review_in_page(request: PageReview) -> CommandResult {
 }
 
 /// Says what waits for her instead, or what will come.
-fn nothing_to_read(waiting: &Waiting) -> CommandResult {
+fn nothing_to_read(waiting: &Waiting, has_models: bool) -> CommandResult {
     let mut text = format!("{}.", headline(waiting));
     if !waiting.untested.is_empty() {
         let changes = counted(waiting.untested.len(), "change");
-        text += &format!(" You get {changes} once the tests have passed.");
+        let model = if has_models { " and the model" } else { "" };
+        text += &format!(" You get {changes} once the tests{model} have passed.");
     }
     let next = match waiting.tasks.first() {
         Some(task) => task.hint(),

@@ -15,7 +15,7 @@ use git_quorum_team::changes::planning::needed_rebase::needed_rebase;
 use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::lost::LostProposal;
 use git_quorum_team::changes::standing::proposal::{ForcedMove, ProposalState, ProposalView};
-use git_quorum_team::changes::standing::turn::Actor;
+use git_quorum_team::changes::standing::turn::{Actor, Duty};
 use git_quorum_team::changes::workspace::deliveries::Reached;
 use git_quorum_team::{Bounded, Result, Session, hints};
 
@@ -260,6 +260,9 @@ fn what_is_missing(proposal: &ProposalView) -> Option<String> {
         };
         return Some(format!("{why}waits for its author"));
     }
+    if status.blocker() == Some(Blocker::Objection) && !status.held_reviews.is_empty() {
+        return Some("waits for its author".to_owned());
+    }
     if status.blocker() == Some(Blocker::CannotLand) {
         return Some("cannot land".to_owned());
     }
@@ -287,12 +290,21 @@ fn on_agent(proposal: &ProposalView) -> &'static str {
 pub(crate) fn needs(proposal: &ProposalView) -> String {
     let missing = &proposal.missing;
     let status = &proposal.status;
-    let testers = status
-        .turns
-        .iter()
-        .filter(|turn| turn.actor == Actor::Watcher);
-    let testers = BTreeSet::from_iter(testers.map(|turn| &turn.member));
+    let mut testers = BTreeSet::new();
+    let mut models = BTreeSet::new();
+    for turn in &status.turns {
+        match (turn.actor, &turn.duty) {
+            (Actor::Watcher, Duty::Review) => models.insert(&turn.member),
+            (Actor::Watcher, _) => testers.insert(&turn.member),
+            _ => continue,
+        };
+    }
     match status.lacks.0 {
+        _ if !status.held_reviews.is_empty() && !models.is_empty() => format!(
+            "waits for {} to read it, and then for {}",
+            with_and(models),
+            with_or(&status.held_reviews)
+        ),
         _ if !status.held_reviews.is_empty() && !testers.is_empty() => format!(
             "waits for the watcher of {} to run its checks, and then for {}",
             with_or(testers),

@@ -217,6 +217,30 @@ fn add_discussion(page: &mut Page, about: &AboutProposal, material: &ReviewMater
             add_judgement(page, &repeated, about.proposal.id);
         }
     }
+    add_model_findings(page, about, material);
+}
+
+/// Lists the findings with their ids, and says what she can do with them.
+fn add_model_findings(page: &mut Page, about: &AboutProposal, material: &ReviewMaterial) {
+    if material.model_findings.is_empty() {
+        return;
+    }
+    page.section();
+    for tracked in &material.model_findings {
+        page.line(
+            Role::Plain,
+            format!("finding {} of {}", tracked.id, tracked.member),
+        );
+        page.quoted(
+            &Untrusted(&tracked.finding.to_string()).barred(),
+            REASON_CHARS,
+        );
+    }
+    let id = about.proposal.change_id.short();
+    let pass_on = format!("to pass one on: git quorum reject {id} --remark 'FILE:LINE: WORDS'");
+    page.line(Role::Faint, pass_on);
+    let dismiss = format!("to dismiss one: git quorum comment {id} -m 'dismiss FINDING: WHY'");
+    page.line(Role::Faint, dismiss);
 }
 
 fn add_cautions(page: &mut Page, cautions: Vec<Caution>) {

@@ -48,6 +48,11 @@ pub(crate) enum Content {
         words: String,
         is_done: bool,
     },
+    /// She does not want a model to report this finding.
+    Dismissal {
+        finding: String,
+        words: String,
+    },
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

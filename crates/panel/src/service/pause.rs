@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use git_quorum_team::changes::messages::notice_format::Notice;
-use git_quorum_team::changes::reviewing::overruling::check_may_override;
+use git_quorum_team::changes::messages::pause::{can_be_paused, may_pause};
 use git_quorum_team::session::Session;
 use git_quorum_team::session::writer::Writer;
 use git_quorum_team::{Answer, Code, Error, Result, hints};
@@ -19,9 +19,17 @@ pub fn set_paused(
     reviewer: &MemberName,
     is_paused: bool,
 ) -> Result<Answer<Pauses>> {
-    check_may_override(writer)?;
     let session = writer.session();
-    if !session.charter()?.1.votes(reviewer) {
+    let (_, charter) = session.charter()?;
+    if !may_pause(charter, writer.member()) {
+        let message = format!(
+            "{} may not pause a reviewer, so nothing was signed. That takes a holder of `override`, \
+             or in a team with a model, a person who approves its charter.",
+            writer.member()
+        );
+        return Err(Error::new(Code::WouldNotCount, message).hint(hints::show_charter()));
+    }
+    if !can_be_paused(charter, reviewer) {
         let message = format!("The charter lists no reviewer {reviewer}, so nothing was signed.");
         return Err(Error::new(Code::NotAMember, message).hint(hints::show_charter()));
     }

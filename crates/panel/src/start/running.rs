@@ -51,12 +51,24 @@ pub(super) fn deploy_key(panel: &PanelHome, document: &Document) -> Result<Optio
 
 /// Runs the logins that are asked for, and those of presets that have never run.
 pub(super) fn run_logins(site: &Site<'_>, panel: &PanelHome, asked: &[MemberName]) -> Result<()> {
+    if asked.is_empty() && site.person.is_none() {
+        return Ok(());
+    }
+    let Some(signed) = SignedSettings::read(&panel.settings())? else {
+        return Ok(());
+    };
+    let settings = Settings::parse(signed.text(), &panel.settings(), site.host)?;
+    log_in_at(site, &settings, asked)
+}
+
+/// The same for settings that need not be signed.
+pub(super) fn log_in_at(site: &Site<'_>, settings: &Settings, asked: &[MemberName]) -> Result<()> {
     if !asked.is_empty() {
         site.require_owner("log a reviewer in")?;
     } else if site.person.is_none() {
         return Ok(());
     }
-    log_in(&panel.settings(), asked, site.host, |name| {
+    log_in(settings, asked, site.host, |name| {
         site.tell(&format!(
             "{name} reviews with a login of its own, apart from yours:"
         ));

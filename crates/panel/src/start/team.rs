@@ -28,19 +28,7 @@ pub(super) fn update(
     request: &Start,
     ledger: EntryId,
 ) -> Result<(Updated, Option<EntryId>)> {
-    let is_about_ledger =
-        request.check.is_some() || !request.authors.is_empty() || !request.owners.is_empty();
-    let is_about_forge = request.mirror.is_some()
-        || request.pull_requests.is_some()
-        || request.app.is_some()
-        || request.requests != RequestOptions::default();
-    if is_about_ledger || request.again || is_about_forge {
-        let message = "This is a team's ledger, so `start` adds only reviewers.";
-        return Err(usage(
-            message,
-            "propose other changes: git quorum charter -h",
-        ));
-    }
+    check_is_about_reviewers(request)?;
     let options = WriteOptions {
         key: site.owner_key.map(Into::into),
         ..WriteOptions::default()
@@ -128,6 +116,23 @@ pub(super) fn update(
         ci: Rc::default(),
     };
     Ok((updated, proposal))
+}
+
+pub(super) fn check_is_about_reviewers(request: &Start) -> Result<()> {
+    let is_about_ledger =
+        request.check.is_some() || !request.authors.is_empty() || !request.owners.is_empty();
+    let is_about_forge = request.mirror.is_some()
+        || request.pull_requests.is_some()
+        || request.app.is_some()
+        || request.requests != RequestOptions::default();
+    if is_about_ledger || request.again || is_about_forge {
+        let message = "This is a team's ledger, so `start` adds only reviewers.";
+        return Err(usage(
+            message,
+            "propose other changes: git quorum charter -h",
+        ));
+    }
+    Ok(())
 }
 
 /// Fails if an option is about a reviewer of another panel, which these settings cannot reach.

@@ -4,6 +4,7 @@ use git_quorum_core::charter::{Charter, Holders, Member, MemberName, RoleName};
 use git_quorum_repository::hint::Hint;
 
 use super::edit::{CharterEdit, no_such_member};
+use crate::approver::READS_FIRST;
 use crate::hints;
 use crate::session::machines::MACHINE_ROLE;
 use crate::{Code, Error, Note, Result};
@@ -27,13 +28,13 @@ pub fn roles_of_new_voter(charter: &Charter) -> Vec<RoleName> {
 }
 
 /// Returns whether a role means anything: a rule, a check or `override` names it, or it marks a
-/// machine.
+/// machine or a model.
 pub fn is_role_used(charter: &Charter, role: &RoleName) -> bool {
     let holders = Holders::Role(role.clone());
     charter.rules().conditions().any(|it| it.by == holders)
         || holds_approval_rule(charter, &holders)
         || charter.policy().overriders == Some(holders)
-        || role.as_str() == MACHINE_ROLE
+        || [MACHINE_ROLE, READS_FIRST].contains(&role.as_str())
 }
 
 fn holds_approval_rule(charter: &Charter, holders: &Holders) -> bool {

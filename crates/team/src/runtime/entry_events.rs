@@ -9,6 +9,7 @@ use git_quorum_core::ledger::{Entry, EntryIndex, Review, Statement, Verdict};
 use super::events::{Event, EventKind, Happening, Withdrawal};
 use crate::changes::discussion::comments::comments_on;
 use crate::changes::messages::notice_format::{Notice, NoticeKind};
+use crate::changes::versions::model_reviews::is_approval_of_model;
 use crate::changes::versions::notices::may_ask_for_person;
 use crate::changes::versions::replacements::revisions;
 use crate::design::is_topic;
@@ -37,7 +38,11 @@ pub(super) fn events_of(
         events.extend(question_in(session, entry).map(Happening::Event));
         for (number, statement) in entry.statements.iter().enumerate() {
             events.extend(match statement {
-                _ if discounted.contains(&(index, number)) => None,
+                _ if discounted.contains(&(index, number))
+                    && !is_approval_of_model(tally, entry.charter, &entry.member, statement) =>
+                {
+                    None
+                }
                 Statement::Review(review) => verdict(session, entry, review).map(Happening::Event),
                 Statement::Withdraw(it) => {
                     withdrawal(tally, entry, it.proposal).map(Happening::Withdrawal)

@@ -17,6 +17,8 @@ pub enum Mark {
     Exchanges,
     Lands,
     Checks,
+    /// It runs the program of this model.
+    Reviews,
 }
 
 /// Returns the path of a file about the watcher of a member, or of an observer.
@@ -34,13 +36,14 @@ fn path(repo: &Repo, member: Option<&MemberName>, mark: Mark) -> PathBuf {
         Mark::Exchanges => "watching",
         Mark::Lands => "landing",
         Mark::Checks => "checking",
+        Mark::Reviews => "reviewing",
     };
     file_of(repo, doing, member)
 }
 
 /// Sets the mark of a member or an observer until the file is dropped. Returns `None` where files
 /// cannot be locked. Without the mark, other commands only sync by themselves.
-pub(crate) fn mark_watching(repo: &Repo, member: Option<&MemberName>, mark: Mark) -> Option<File> {
+pub fn mark_watching(repo: &Repo, member: Option<&MemberName>, mark: Mark) -> Option<File> {
     let file = repo.sharing().ok()?.open(&path(repo, member, mark)).ok()?;
     file.lock_shared().ok()?;
     Some(file)

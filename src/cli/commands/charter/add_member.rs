@@ -10,7 +10,7 @@ use git_quorum_team::charter::workflow::parse_names;
 use git_quorum_team::{Code, parse_name, pasted_key};
 
 use crate::cli::table::Examples;
-use crate::cli::{CommandResult, Failure};
+use crate::cli::{CommandResult, Failure, panel};
 
 /// Propose to add a member.
 ///
@@ -32,6 +32,11 @@ pub(crate) struct AddMemberArgs {
     /// Add a member who only proposes and comments, such as a coding agent.
     #[arg(long, conflicts_with_all = ["approver", "role"])]
     author: bool,
+    /// Add a model that reads each change before the members do. It has no vote and needs no KEY, and
+    /// the watcher of this clone runs it. PROGRAM is a preset such as claude or codex, PRESET:MODEL, or
+    /// a command. For a model that the team has, this replaces its program.
+    #[arg(long, value_name = "PROGRAM", conflicts_with_all = ["public", "kind", "approver", "author", "role", "no_role", "domain", "quorum", "dry_run"])]
+    reviewer: Option<String>,
     /// The member does not vote.
     #[arg(long)]
     no_vote: bool,
@@ -55,12 +60,20 @@ pub(crate) const EXAMPLES: Examples = &[
         "Add erin as a voting member.",
     ),
     (
+        "git quorum charter add-member second --reviewer codex",
+        "Let Codex read each change first.",
+    ),
+    (
         "git quorum charter add-member robot robot.pub --kind ci --no-vote --dry-run",
         "Preview the addition of a member that only reports checks.",
     ),
 ];
 
 pub(crate) fn run(args: AddMemberArgs) -> CommandResult {
+    if let Some(program) = args.reviewer {
+        let name = parse_name(&args.name)?;
+        return panel::add_model(format!("{name}={program}"), args.edit.for_models());
+    }
     let (typed_name, key) = match args.name.split_once('=') {
         Some((name, key)) => (name, format!("{key} {}", args.public.join(" "))),
         None if args.public.is_empty() => {

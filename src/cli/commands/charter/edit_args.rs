@@ -12,6 +12,7 @@ use git_quorum_team::charter::workflow::parse_names;
 use git_quorum_team::{Code, Error, parse_name};
 
 use super::propose::{DraftArgs, propose_after_fetch};
+use crate::cli::panel::ModelProposal;
 use crate::cli::text_input::parse_line;
 use crate::cli::{CommandResult, Failure};
 
@@ -35,6 +36,15 @@ impl EditArgs {
     /// Also sets how many approvals a change needs.
     pub(crate) fn with_approvals(self, approvals: Option<Approvals>) -> Self {
         Self { approvals, ..self }
+    }
+
+    pub(super) fn for_models(self) -> ModelProposal {
+        ModelProposal {
+            title: self.title,
+            description: self.draft.description,
+            withholds_approval: self.draft.no_approve,
+            write: self.draft.write.into(),
+        }
     }
 }
 

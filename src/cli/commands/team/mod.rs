@@ -5,6 +5,7 @@ mod first_tests;
 mod instructions;
 mod left_out;
 mod member_args;
+mod models;
 mod new;
 mod one_person;
 mod plan;

@@ -30,7 +30,7 @@ use super::left_out::LeftOut;
 use super::member_args::Members;
 use super::one_person::{self, AGENT, BOX, NewlyMade};
 use super::test_advice::advice_on_tests;
-use super::{plan, protection};
+use super::{models, plan, protection};
 use crate::cli::approver_keys::{ApproverKeys, PassphraseArgs};
 use crate::cli::commands::ci_args::CiArgs;
 use crate::cli::commands::init::parse_version;
@@ -41,7 +41,7 @@ use crate::cli::output::NextLine;
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::{ReadArgs, host};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure, shell};
+use crate::cli::{CommandResult, Failure, panel, shell};
 
 /// Create a team: its ledger, its hooks, and keys for the members on this machine.
 ///
@@ -98,6 +98,11 @@ pub(crate) struct NewArgs {
     /// each.
     #[arg(long, value_name = "NAME")]
     author: Vec<String>,
+    /// A model that reads each change after its tests, and before the members do: a preset (claude,
+    /// codex, copilot, gemini, llm, opencode), NAME=PRESET, NAME=PRESET:MODEL or NAME=COMMAND. It has
+    /// no vote, and the watcher of this clone runs it. Repeat for each.
+    #[arg(long, value_name = "REVIEWER")]
+    reviewer: Vec<String>,
     /// How many approvals a change needs [default: quorum].
     #[arg(long, value_name = "N|quorum")]
     approvals: Option<Approvals>,
@@ -150,6 +155,10 @@ pub(crate) const EXAMPLES: Examples = &[
     (
         "git quorum team new",
         "You approve what your agents propose in this clone and its worktrees.",
+    ),
+    (
+        "git quorum team new --reviewer claude",
+        "The same, and Claude Code reads each change before you do.",
     ),
     (
         "git quorum team new box --approver ann=ann.pub --approver ben=ben.pub \\\n    --author coder=coder.pub --approvals 1 --check 'make test'",
@@ -365,6 +374,7 @@ fn request_of(
         kind: parse_kind(&args.kind),
         approvers,
         authors,
+        models: Vec::new(),
         approvals: args.approvals,
         format: args.format,
         protect: patterns.collect::<Result<_>>()?,
@@ -395,7 +405,13 @@ fn prepare(
     let ci_names = args.ci.names();
     request.check = args.check.clone().or(ci_names.as_ref().map(CiNames::run));
     // No refusal may come after minutes of tests.
+    let mut reviewers = args.reviewer.clone();
+    if !reviewers.is_empty() {
+        panel::require()?;
+    }
+    models::check_names(&reviewers, request)?;
     let start = check_new_team(repo, context, request)?;
+    let earlier_models = models::of_earlier_run(repo, &reviewers)?;
     if request.check.is_none() && is_one_person {
         request.check = find_tests(repo, start.commit, &host(false)?)?;
     } else if request.check.is_none() && first_tests::may_offer(repo)? {
@@ -432,8 +448,18 @@ fn prepare(
     if is_one_person {
         request.found_lists = one_person::find_lists(repo, request, &start)?;
         if !args.yes {
-            plan::confirm(repo, request, &start, &std::mem::take(&mut left_out))?;
+            if reviewers.is_empty() && earlier_models.is_none() {
+                reviewers.extend(panel::offer_model()?);
+            }
+            let left_out = std::mem::take(&mut left_out);
+            plan::confirm(repo, request, &start, &left_out, &reviewers)?;
         }
+    }
+    if !reviewers.is_empty() {
+        request.models = panel::set_up_models(&reviewers, args.unconfined)?;
+    }
+    if let Some(earlier) = earlier_models {
+        request.models = earlier;
     }
     Ok(Prepared {
         start,

@@ -4,6 +4,8 @@ use git_quorum_core::charter::{MemberName, PathPattern, RefName};
 use git_quorum_forge_types::GitAddress;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
+use git_quorum_repository::wording::with_and;
+use git_quorum_team::approver::models;
 use git_quorum_team::charter::edit::CharterEdit;
 use git_quorum_team::charter::workflow::parse_paths;
 use git_quorum_team::file::create_private_directory;
@@ -16,7 +18,7 @@ use git_quorum_team::{
 
 use super::first_tests::Readiness;
 use super::test_advice::advice_on_tests;
-use crate::cli::commands::watch::start_for_new_team;
+use crate::cli::commands::watch::start_team_watcher;
 use crate::cli::run_options::host;
 use crate::cli::{Failure, shell};
 
@@ -111,7 +113,7 @@ impl NewlyMade<'_> {
             ..context.clone()
         };
         let first = propose_line(&self.session.repo, &quiet, self.start, self.approver);
-        let mut notes = start_for_new_team(&self.session.repo)?;
+        let mut notes = start_team_watcher(&self.session.repo)?;
         let mut lines = vec![self.headline()];
         match first {
             Ok(answer) => {
@@ -133,6 +135,13 @@ impl NewlyMade<'_> {
         }
         if !self.team.checks {
             notes.extend(advice_on_tests(self.team, self.session)?.map(Note::ToDo));
+        }
+        let models = models(self.session.charter()?.1);
+        if !models.is_empty() {
+            lines.push(format!(
+                "You get each change after {} has read it. Your approval is enough without that.",
+                with_and(models)
+            ));
         }
         lines.extend(self.what_holds(context)?);
         lines.push("To read what your agents propose: git quorum review".to_owned());

@@ -10,6 +10,7 @@ use git_quorum_team::setup::team::{NewTeam, StartingPoint};
 use git_quorum_team::{Code, Error, Result};
 
 use super::left_out::LeftOut;
+use super::models::name_in;
 use crate::cli::run_options::host;
 use crate::cli::terminal;
 
@@ -19,6 +20,7 @@ pub(super) fn confirm(
     request: &NewTeam,
     start: &StartingPoint,
     left_out: &LeftOut,
+    reviewers: &[String],
 ) -> Result<()> {
     let branch = quote::line(RefName::shorten(start.branch.as_str()));
     let mut lines = vec![format!(
@@ -31,6 +33,12 @@ pub(super) fn confirm(
         None => "No tests were found, so none are required. --check COMMAND names some.".to_owned(),
     });
     lines.extend(left_out.in_plan());
+    for reviewer in reviewers {
+        lines.push(format!(
+            "{} reads each change before you do. Each version takes one run of it, and so does a trial now.",
+            name_in(reviewer)
+        ));
+    }
     for setting in TestSettings::configured(repo)?.iter() {
         lines.push(format!("The tests keep your setting {setting}."));
     }

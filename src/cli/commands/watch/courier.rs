@@ -6,22 +6,18 @@ use git_quorum_repository::interrupt;
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::store::lazily_despite_damage;
 use git_quorum_team::delivery::Courier;
+use git_quorum_team::host::Host;
 use git_quorum_team::session::settings_record::apart_from_authors;
 
 use super::options::WatchOptions;
 use crate::cli::output::note_if_possible;
-use crate::cli::run_options::host;
 use crate::cli::{Failure, shell};
 
 /// The pause after a failure.
 const PAUSE: Duration = Duration::from_secs(5);
 
 /// Starts a thread that ends with the process.
-pub(super) fn start(options: &WatchOptions, repo: &Repo) -> Result<(), Failure> {
-    let mut host = host(false)?;
-    // She has given these to the tests, and not to her agents.
-    host.environment
-        .retain(|(name, _)| !options.environment.contains(name));
+pub(super) fn start(options: &WatchOptions, repo: &Repo, host: Host) -> Result<(), Failure> {
     let mut courier = Courier::new(
         repo.clone(),
         shell::context(),

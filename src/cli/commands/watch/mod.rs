@@ -29,6 +29,7 @@ use git_quorum_team::session::watch_report::record_end;
 use git_quorum_team::{Code, Note, Result, Session};
 
 use crate::cli::output::note_if_possible;
+use crate::cli::panel::ModelThread;
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, notes, shell};
@@ -115,8 +116,8 @@ pub(super) fn run_as(command: WatchCommand, options: WatchOptions) -> CommandRes
     result
 }
 
-/// Does what `team watch --background` does for a team that has just been made. Returns the notes.
-pub(super) fn start_for_new_team(repo: &Repo) -> std::result::Result<Vec<Note>, Failure> {
+/// Does what `team watch --background` does, without a trial of the tests. Returns the notes.
+pub(in crate::cli) fn start_team_watcher(repo: &Repo) -> std::result::Result<Vec<Note>, Failure> {
     let command = WatchCommand::TeamWatch;
     let options = WatchOptions::usual();
     let subjects = joining::join_and_find(command, &options, repo)?;
@@ -194,9 +195,17 @@ fn watch(command: WatchCommand, mut options: WatchOptions, repo: &Repo) -> Comma
             describe(&subjects)
         ));
     }
-    if !options.once {
-        courier::start(&options, repo)?;
-    }
+    let _models = if options.once {
+        None
+    } else {
+        let mut of_agents = host(false)?;
+        // She has given these to the tests, and not to her agents or her models.
+        of_agents
+            .environment
+            .retain(|(name, _)| !options.environment.contains(name));
+        courier::start(&options, repo, of_agents.clone())?;
+        Some(ModelThread::start(repo, of_agents))
+    };
     let supervisor = Supervisor {
         options: &options,
         shell: &shell,

@@ -9,12 +9,13 @@ use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::table::{Data, Examples};
 
-/// Pause a reviewer of a panel, or resume it.
+/// Pause a reviewer program, or resume it.
 ///
 /// The program of a paused reviewer does not run, and no change waits for it. A change lands if the
 /// others are a quorum. Otherwise it goes to the owner. Objections that the reviewer has signed stay.
 ///
-/// Only a member that holds `override` can do this. Without --as, the owner of this clone signs.
+/// Only a member that holds `override` can do this, or in a team with a model, a person who approves
+/// its charter. Without --as, the owner or the approver of this clone signs.
 #[derive(Debug, clap::Args)]
 pub(crate) struct PauseArgs {
     /// The reviewer.
@@ -41,6 +42,7 @@ pub(crate) fn run(args: PauseArgs) -> CommandResult {
     if options.member.is_none() {
         options.member = configured_owner(&session.repo)?.map(|owner| owner.to_string());
     }
+    let options = session.as_approver(&context, options)?;
     let mut writer = Writer::open(session, &context, &options)?;
     let answer = set_paused(&mut writer, &reviewer, !args.resume)?;
     reply(answer, text_of, never)

@@ -21,7 +21,7 @@ export function setChoice(choice) {
   write(VERDICT, start.version, choice && { kind: "verdict", choice, hidden: hiddenInWords() });
 }
 
-const remarks = () => contents().filter((it) => it.kind === "remark" || it.kind === "reply");
+const remarks = () => contents().filter((it) => it.kind !== "summary" && it.kind !== "verdict");
 
 function finishedChanges() {
   const others = (liveState()?.finished ?? []).filter((id) => id !== start.change);

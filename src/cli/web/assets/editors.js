@@ -29,6 +29,7 @@ function nameOfLines(lines) {
 function nameOf(version, content) {
   if (content.kind === "summary") return "More of the summary";
   if (content.kind === "reply") return content.is_done ? "Marked as done" : "Reply";
+  if (content.kind === "dismissal") return "Dismissed";
   const file = fileAt(content.file) ? "" : `${content.file}, `;
   return `Remark on ${file}${nameOfLines(content.lines)}${version === start.version ? "" : " of an earlier version"}`;
 }
@@ -52,8 +53,10 @@ function rowOf(file, version, { lines, source }) {
  */
 function place(box, version, content) {
   const thread = content.kind === "reply" && document.getElementById(`thread-${content.thread}`);
+  const finding = content.kind === "dismissal" && document.querySelector(`[data-finding="${CSS.escape(content.finding)}"]`);
   const file = content.kind === "remark" && fileAt(content.file);
   if (thread) thread.append(box);
+  else if (finding) finding.append(box);
   else if (file) insertBox(box, file, rowOf(file, version, content));
   else insertBox(box);
 }
@@ -77,12 +80,14 @@ function open(id, version, content) {
   const text = Object.assign(element("textarea", ""), { value: content.words, rows: 2, readOnly: !mayWrite() });
   text.ariaLabel = name;
   text.hidden = isMark && !content.words;
-  const remove = element("button", "", isMark ? "Undo" : "Delete");
+  if (content.kind === "dismissal") text.placeholder = "Why? The model reads this. You can leave it empty.";
+  const remove = element("button", "", isMark || content.kind === "dismissal" ? "Undo" : "Delete");
   const box = element("div", "draft", element("p", "meta", `${name}, not signed yet`, remove), text);
   boxes.set(id, box);
   place(box, version, content);
   const discard = () => (contentOf(id) ? write(id, version, null) : close(id));
-  const discardIfEmpty = () => boxes.has(id) && !text.value.trim() && document.activeElement !== text && discard();
+  const needsWords = content.kind !== "dismissal";
+  const discardIfEmpty = () => needsWords && boxes.has(id) && !text.value.trim() && document.activeElement !== text && discard();
   remove.onclick = () => mayWrite() && discard();
   text.oninput = () => write(id, version, { ...content, words: text.value });
   // An empty field goes after the click that has left it, or that click would miss its line.
@@ -146,6 +151,20 @@ export function toggleDone(thread) {
   // This id sorts after those of replies, and a reply after the mark would undo it.
   const id = `done-${thread.dataset.thread}`;
   write(id, start.version, contentOf(id) ? null : { kind: "reply", thread: thread.dataset.thread, words: "", is_done: true });
+}
+
+// Makes a model's finding a remark of her own, which she can edit.
+/** @param {HTMLElement} finding */
+export function passOn(finding) {
+  const { remark, source } = finding.querySelector("[data-remark]").dataset;
+  const id = `passed-${finding.dataset.finding}`;
+  if (mayWrite() && !contentOf(id)) write(id, start.version, { kind: "remark", source, ...JSON.parse(remark) });
+}
+
+/** @param {HTMLElement} finding */
+export function dismiss(finding) {
+  const id = `dismissed-${finding.dataset.finding}`;
+  if (mayWrite() && !contentOf(id)) write(id, start.version, { kind: "dismissal", finding: finding.dataset.finding, words: "" });
 }
 
 // Keeps her words on a page whose command has ended, and which so gets no threads for them.

@@ -3,7 +3,7 @@
 import { choose, nextChange, sign } from "./bar.js";
 import { mayWrite, start } from "./desk.js";
 import { neighbourOf } from "./dom.js";
-import { editOrRemark, remarkOnFile, remarkOnSelection, replyTo, toggleDone } from "./editors.js";
+import { dismiss, editOrRemark, passOn, remarkOnFile, remarkOnSelection, replyTo, toggleDone } from "./editors.js";
 import { mark, markAndGoOn, markOf, stepFile, stepLine, toggleFold } from "./files.js";
 import { LINE, select, selection } from "./lines.js";
 import { presentThread, stepThread } from "./threads.js";
@@ -45,6 +45,8 @@ document.addEventListener("click", ({ target }) => {
   if (target.matches(".on-file")) remarkOnFile(file);
   if (target.matches(".write-reply")) replyTo(target.closest("[data-thread]"));
   if (target.matches(".mark-done")) toggleDone(target.closest("[data-thread]"));
+  if (target.matches(".pass-on")) passOn(target.closest("[data-finding]"));
+  if (target.matches(".dismiss")) dismiss(target.closest("[data-finding]"));
   if (target.matches(".read input")) mark(file, markOf(file).checked);
   if (target.matches("[data-verdict]")) choose(target.dataset.verdict);
   if (target.matches("#sign")) sign();

@@ -8,6 +8,8 @@ interface Selectors {
   ".files .file": HTMLDetailsElement;
   ".read input": HTMLInputElement;
   ".tree a": HTMLAnchorElement;
+  "[data-finding]": HTMLElement;
+  "[data-remark]": HTMLElement;
   "[data-thread]": HTMLElement;
   "[data-verdict]": HTMLButtonElement;
   "#keys": HTMLDialogElement;
@@ -46,7 +48,11 @@ interface Remark {
   source?: string;
 }
 
-type Written = Remark | { kind: "summary"; words: string } | { kind: "reply"; thread: string; words: string; is_done: boolean };
+type Written =
+  | Remark
+  | { kind: "summary"; words: string }
+  | { kind: "reply"; thread: string; words: string; is_done: boolean }
+  | { kind: "dismissal"; finding: string; words: string };
 
 type Content = Written | { kind: "verdict"; choice: string; hidden: string };
 

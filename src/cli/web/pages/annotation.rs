@@ -6,6 +6,7 @@ use git_quorum_repository::repo::objects::patch::visible;
 use git_quorum_team::changes::discussion::remark::{Lines, Remark};
 use git_quorum_team::changes::discussion::threads::{SignedReply, Thread};
 use maud::{Html, html};
+use serde_json::json;
 
 use crate::cli::web::frame::Place;
 use crate::cli::web::markdown::markdown;
@@ -54,6 +55,7 @@ impl Placed<'_> {
             member,
             remark,
             thread,
+            open_finding,
             is_blocking,
             earlier_version,
             source,
@@ -67,7 +69,8 @@ impl Placed<'_> {
         let is_done = thread.as_ref().is_some_and(|it| it.is_done);
         html! {
             div.finding.blocking[*is_blocking].earlier[earlier_version.is_some()].done[is_done]
-                id=(element_id(self.annotation, self.index)) data-thread=[thread.as_ref().map(|it| &it.id)] {
+                id=(element_id(self.annotation, self.index)) data-thread=[thread.as_ref().map(|it| &it.id)]
+                data-finding=[open_finding] {
                 div.signed {
                     p {
                         b { (member) @if *is_blocking { " objects" } @else { " notes" } }
@@ -81,6 +84,12 @@ impl Placed<'_> {
                     @if let Some(thread) = thread {
                         @for it in &thread.replies { (reply(it)) }
                         (actions(thread, place))
+                    }
+                    @if open_finding.is_some() && place.desk.is_some() {
+                        p.actions data-remark=(json!(remark)) data-source=[source.first()] {
+                            button.pass-on type="button" title="Make it a remark of your own" { "Pass on" }
+                            button.dismiss type="button" title="The model will not report it again" { "Dismiss" }
+                        }
                     }
                 }
             }

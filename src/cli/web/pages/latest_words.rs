@@ -4,6 +4,7 @@ use git_quorum_audit::notice_kind::NoticeKind;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_panel::service::dashboard::change::Change;
+use git_quorum_panel::service::dashboard::model_summary::ModelSummary;
 use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::discussion::remark::Remark;
 use git_quorum_team::changes::discussion::thread_reply::ThreadReply;
@@ -23,7 +24,7 @@ struct Words<'a> {
     text: &'a str,
 }
 
-/// Shows the last rejections and comments about the whole change, and links to the rest.
+/// Shows the models' summaries, the last rejections and comments about the whole change, and links to the rest.
 pub(super) fn latest_words(change: &Change) -> Html {
     let all = about_whole_change(change);
     let threads = change
@@ -38,6 +39,7 @@ pub(super) fn latest_words(change: &Change) -> Html {
     });
     html! {
         section #latest {
+            @for summary in &change.models { (of_model(summary)) }
             @for words in all.iter().skip(all.len().saturating_sub(SHOWN)) {
                 div.finding { p { b { (words.member) } (words.verb) ":" } (markdown(words.text)) }
             }
@@ -49,6 +51,26 @@ pub(super) fn latest_words(change: &Change) -> Html {
                 }
                 a href="#discussion" { "Commits, checks and the whole discussion" }
             }
+        }
+    }
+}
+
+fn of_model(summary: &ModelSummary) -> Html {
+    let verb = match summary.verdict {
+        Some(Verdict::Approve) => " read it first, and found nothing that blocks it",
+        Some(_) => " read it first, and objects",
+        None if summary.text.is_empty() => " has not read it",
+        None => " could not read it",
+    };
+    let end = if summary.text.trim().is_empty() {
+        "."
+    } else {
+        ":"
+    };
+    html! {
+        div.finding.model.blocking[summary.verdict == Some(Verdict::Reject)] {
+            p { b { (summary.model) } (verb) (end) }
+            (markdown(&summary.text))
         }
     }
 }
@@ -92,7 +114,10 @@ fn about_whole_change(change: &Change) -> Vec<Words<'_>> {
             text,
         });
     }
-    all.retain(|it| is_conversation(it.text));
+    all.retain(|words| {
+        let mut models = change.models.iter();
+        is_conversation(words.text) && models.all(|summary| summary.model != *words.member)
+    });
     all
 }
 

@@ -6,6 +6,7 @@ use git_quorum_panel::service::dashboard::waiting::Waiting;
 use git_quorum_team::Result;
 use git_quorum_team::changes::standing::blocker::Blocker;
 use git_quorum_team::changes::standing::proposal::ProposalView;
+use git_quorum_team::changes::standing::turn::Duty;
 use maud::{Html, html};
 
 use super::controls::{bypasses, list_bar, live_state};
@@ -67,7 +68,9 @@ pub(crate) fn headline(waiting: &Waiting) -> String {
 
 /// Shows a change that is not hers to read now, with what it waits for.
 fn other_row(view: &ProposalView, waiting: &Waiting, place: &Place<'_>) -> Html {
-    let is_tested = waiting.untested.contains(&view.change_id) && view.failures.is_empty();
+    let mut turns = view.status.turns.iter();
+    let is_tested = waiting.untested.contains(&view.change_id)
+        && turns.any(|turn| matches!(turn.duty, Duty::Check { .. }));
     let state = if is_tested {
         (Tone::Waiting, Blocker::Checks.label())
     } else {

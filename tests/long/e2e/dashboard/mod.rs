@@ -7,6 +7,7 @@ mod her_key;
 mod her_ledger;
 mod her_passphrase;
 mod lists;
+mod models;
 pub mod review;
 mod service;
 mod tab;

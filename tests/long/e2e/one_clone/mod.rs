@@ -5,6 +5,7 @@ mod database;
 mod deliveries;
 mod desktop;
 mod early_tests;
+pub mod models;
 mod test_options;
 mod whole_reviews;
 

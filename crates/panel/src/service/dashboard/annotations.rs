@@ -5,6 +5,10 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_repository::repo::objects::patch::{LineKind, NumberedFile, NumberedLine};
 use git_quorum_team::Session;
+use git_quorum_team::approver::is_model;
+use git_quorum_team::changes::discussion::finding_state::{
+    FindingState, TrackedFinding, finding_id,
+};
 use git_quorum_team::changes::discussion::findings::Finding;
 use git_quorum_team::changes::discussion::remark::Remark;
 use git_quorum_team::changes::discussion::threads::Thread;
@@ -18,6 +22,8 @@ pub struct Annotation {
     pub remark: Remark,
     /// `None` for a finding.
     pub thread: Option<Thread>,
+    /// The id of a model's finding, which a person can pass on or dismiss.
+    pub open_finding: Option<String>,
     /// Whether it is a reason for a rejection.
     pub is_blocking: bool,
     /// The replaced version that it is about. `None` if it is about this one.
@@ -29,8 +35,12 @@ pub struct Annotation {
 }
 
 /// Returns what a view says about places: its threads, and then the findings of its reviews.
-pub(super) fn annotations(session: &Session, view: &ChangeView) -> Vec<Annotation> {
-    let Some(about) = &view.shown.about else {
+pub(super) fn annotations(
+    session: &Session,
+    view: &ChangeView,
+    tracked: &[TrackedFinding],
+) -> Vec<Annotation> {
+    let (Some(about), Some(charter)) = (&view.shown.about, session.loaded.charter()) else {
         return Vec::new();
     };
     let mut reviews = Vec::new();
@@ -46,6 +56,7 @@ pub(super) fn annotations(session: &Session, view: &ChangeView) -> Vec<Annotatio
             member: thread.member.clone(),
             remark: thread.remark.clone(),
             thread: Some(thread.clone()),
+            open_finding: None,
             is_blocking: reviews.iter().any(|(judgement, review)| {
                 judgement.entry == thread.entry && review.verdict == Verdict::Reject
             }),
@@ -56,12 +67,21 @@ pub(super) fn annotations(session: &Session, view: &ChangeView) -> Vec<Annotatio
     }
     for (judgement, review) in reviews {
         for finding in review.text.lines().filter_map(Finding::parse) {
+            let id = finding_id(&judgement.member, &finding);
+            let state = tracked
+                .iter()
+                .find(|known| known.id == id)
+                .map(|known| known.state);
+            if state == Some(FindingState::Dismissed) && is_model(charter, &judgement.member) {
+                continue;
+            }
             let remark = Remark::from(&finding);
             all.push(Annotation {
                 member: judgement.member.clone(),
                 source: lines_at(session, review.proposal, &remark.place, QUOTED_LINES),
                 remark,
                 thread: None,
+                open_finding: is_model(charter, &judgement.member).then_some(id),
                 is_blocking: finding.blocking,
                 earlier_version: None,
                 is_about_shown_commit: review.proposal == about.proposal.id,

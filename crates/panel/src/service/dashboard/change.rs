@@ -22,6 +22,7 @@ use git_quorum_team::{Error, Result};
 use super::Reader;
 use super::annotations::{Annotation, annotations};
 use super::folded::{Fold, folded_files};
+use super::model_summary::{ModelSummary, model_summaries};
 use super::progress::Progress;
 use super::transcript::Transcript;
 use crate::reviewer::finding_likeness::latest_forms;
@@ -36,6 +37,8 @@ pub struct Change {
     pub patch: Option<PatchView>,
     /// The earlier version with which the reader can compare it.
     pub earlier: Option<LastRead>,
+    /// What each model of the team says about it.
+    pub models: Vec<ModelSummary>,
     /// What members have said about its lines.
     pub annotations: Vec<Annotation>,
     /// The files of the patch that start folded, by their paths.
@@ -128,7 +131,8 @@ impl Reader {
         );
         tracked.retain(|it| ids.insert(it.id.clone()));
         Ok(Change {
-            annotations: annotations(session, &view),
+            annotations: annotations(session, &view, &tracked),
+            models: model_summaries(tally, charter, &proposal),
             folded: match &patch {
                 Some(patch) => folded_files(session, proposal.from, &patch.stat)?,
                 None => BTreeMap::new(),

@@ -7,6 +7,7 @@ pub mod change;
 mod design;
 pub mod folded;
 pub mod history;
+pub mod model_summary;
 pub mod progress;
 mod reader;
 mod sensor;

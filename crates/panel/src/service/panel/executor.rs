@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::store::LedgerStamps;
 use git_quorum_team::note::Note;
@@ -18,6 +19,7 @@ use super::guards::Guards;
 use super::jobs::{Jobs, Permit, Surroundings};
 use super::keys::CloneKeys;
 use super::members::Members;
+use super::model_marks::ModelMarks;
 use super::opening::{check_members, fetched_session, open_clone, open_programs, start_driver};
 use super::overlaps::Overlaps;
 use super::planner::{OpenChange, Plan, Planner, Roster, checks_with_commands, pause_after_step};
@@ -43,6 +45,10 @@ const RARE_POLL: Duration = Duration::from_secs(120);
 /// The longest pause after a step in which something failed.
 const RETRY: Duration = Duration::from_secs(5);
 
+/// How often the models of a team look whether the tests still hold a change. A tester can give up
+/// without a new entry.
+const LOOK_AT_TESTS: Duration = Duration::from_secs(2);
+
 /// How a panel learns of new entries.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Polling {
@@ -66,6 +72,9 @@ pub(crate) struct Panel<'a> {
     settings: Settings,
     /// What the ledger has contributed to these settings.
     assignment: Option<TeamDuties>,
+    /// The models that the charter had when the panel was opened.
+    models: Vec<MemberName>,
+    marks: ModelMarks,
     context: &'a Context,
     /// Syncs and lands, and has no key.
     observer: CloneNode<'a>,
@@ -128,6 +137,7 @@ impl<'a> Panel<'a> {
             reviewers: settings.reviewers.keys().cloned().collect(),
             with_stand_in: stand_ins.keys().cloned().collect(),
             hears_disputes: settings.hear_disputes,
+            reads_first: settings.reads_first,
             testers: testers.roles(),
             main_tester: testers.for_main().cloned(),
             mirror: settings.mirror.as_ref().map(|it| it.member.clone()),
@@ -154,6 +164,8 @@ impl<'a> Panel<'a> {
         let panel = Self {
             settings: settings.clone(),
             assignment: settings.assignment(&session.loaded.tally),
+            models: settings.models_under(&session.loaded.tally),
+            marks: ModelMarks::new(settings, &session.repo),
             context,
             moment: (Moment::of(&session)?, 0),
             observer: CloneNode::of(session, context, &options, duties)?,
@@ -223,11 +235,7 @@ impl<'a> Panel<'a> {
             if (self.is_interrupted)() {
                 return Ok(LoopEnd::Stopped);
             }
-            if self
-                .settings
-                .assignment(&self.observer.session.loaded.tally)
-                != self.assignment
-            {
+            if self.is_reassigned() {
                 self.publish_news(link)?;
                 return Ok(LoopEnd::Reassigned);
             }
@@ -284,6 +292,20 @@ impl<'a> Panel<'a> {
         }
     }
 
+    fn is_reassigned(&self) -> bool {
+        let tally = &self.observer.session.loaded.tally;
+        self.settings.assignment(tally) != self.assignment
+            || self.settings.models_under(tally) != self.models
+    }
+
+    /// Returns whether a change may become due for the models of a team without a new entry.
+    fn waits_for_tests(&self) -> bool {
+        let mut statuses = self.moment.0.open.values().map(|view| &view.status);
+        self.settings.reads_first
+            && statuses
+                .any(|status| !status.held_reviews.is_empty() && status.has_watcher_at_work())
+    }
+
     /// Records and publishes the failures of a round, and the health that follows from them.
     fn record_round(
         &mut self,
@@ -306,6 +328,8 @@ impl<'a> Panel<'a> {
         let of_checks = self.planner.obstacle_to_checks().map(str::to_owned);
         self.watchdog
             .record_round(!failures.is_empty() || of_checks.is_some());
+        self.marks
+            .set(&session.repo, !self.watchdog.keeps_failing());
         if self.watchdog.keeps_failing() {
             blocking.extend(failures.iter().cloned().chain(of_checks));
         }
@@ -350,7 +374,7 @@ impl<'a> Panel<'a> {
         errors: &mut Vec<Error>,
     ) -> Result<Option<Duration>> {
         let entries = self.entries();
-        if has_synced || entries != self.moment.1 {
+        if has_synced || entries != self.moment.1 || self.waits_for_tests() {
             self.publish_news(link)?;
         }
         if has_synced {
@@ -386,6 +410,7 @@ impl<'a> Panel<'a> {
         let now = self.context.clock.now();
         let timers = [
             plan.wake_after,
+            self.waits_for_tests().then_some(LOOK_AT_TESTS),
             self.guards.pause(now),
             self.members.pause(self.opened.elapsed()),
             self.driver().and_then(|it| it.until_step(now)),
@@ -440,14 +465,18 @@ impl<'a> Panel<'a> {
         let mut situation = self
             .survey
             .situation(&sources, self.opened.elapsed(), errors)?;
-        let wake = (&around.alarm, situation.now);
-        self.guards
-            .advance(session, &mut situation.changes, wake, errors);
-        keep_lfs_files(session, &situation.changes, &mut self.copied);
-        self.overlaps.forget_outdated(situation.tally);
-        self.planner.take_turns(&situation, |one, other| {
-            self.overlaps.between(session, one, other)
-        });
+        // These serve a landing that no person approves. The guards also contact addresses that an
+        // author has chosen, which a team does only after its approvals.
+        if !self.settings.reads_first {
+            let wake = (&around.alarm, situation.now);
+            self.guards
+                .advance(session, &mut situation.changes, wake, errors);
+            keep_lfs_files(session, &situation.changes, &mut self.copied);
+            self.overlaps.forget_outdated(situation.tally);
+            self.planner.take_turns(&situation, |one, other| {
+                self.overlaps.between(session, one, other)
+            });
+        }
 
         // No other panel starts a job between this plan and its permits.
         let mut load = link.load.lock();

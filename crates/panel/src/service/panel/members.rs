@@ -11,6 +11,9 @@ use git_quorum_core::consensus::{State, Tally};
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_repository::store::charter_in_force;
+use git_quorum_team::approver::is_model;
+use git_quorum_team::changes::messages::notice_format::Notice;
+use git_quorum_team::changes::versions::model_reviews::is_approval_of_model;
 use git_quorum_team::runtime::events::{Event, EventKind};
 use git_quorum_team::runtime::tick::{Merges, Node, Ticker};
 use git_quorum_team::session::test_queue::TestQueue;
@@ -289,20 +292,29 @@ impl<K: Keys> Node for MemberNode<'_, K> {
             if !is_due(writer.workspace().tally(), self.member, &statement) {
                 continue;
             }
-            match K::check(writer, &statement).and_then(|()| writer.check_counts(statement.clone()))
-            {
-                Ok(()) => {
+            let tally = writer.workspace().tally();
+            let is_advice =
+                is_approval_of_model(tally, tally.charter_in_force(), self.member, &statement);
+            let checked = K::check(writer, &statement);
+            match checked.map(|()| writer.check_counts(statement.clone())) {
+                Ok(Ok(())) => {
                     writer.append(vec![statement], None)?;
                 }
-                Err(error) if error.retry() == Retry::Never => {
+                Ok(Err(_)) if is_advice => writer.append_uncounted(statement)?,
+                Ok(Err(error)) | Err(error) if error.retry() == Retry::Never => {
                     self.refused.insert(digest(&statement));
                     if let Some(id) = statement.proposal() {
                         let (tally, kind) = (writer.workspace().tally(), EventKind::Failed);
                         let why = format!("{NOT_SIGNED}: {error}");
                         events.push(Event::of_proposal_in(tally, id, kind, why));
+                        // People would otherwise wait for this review for ever.
+                        if charter_in_force(tally).is_some_and(|own| is_model(own, self.member)) {
+                            let notice = Notice::CouldNotReview("its review cannot be signed");
+                            writer.append(vec![notice.on(id)], None)?;
+                        }
                     }
                 }
-                Err(error) => return Err(error),
+                Ok(Err(error)) | Err(error) => return Err(error),
             }
         }
         Ok(events)

@@ -6,6 +6,7 @@ use git_quorum_repository::repo::{Environment, Repo};
 use git_quorum_team::hints;
 use git_quorum_team::host::Host;
 use git_quorum_team::session::Session;
+use git_quorum_team::session::settings_record::apart_from_authors;
 use git_quorum_team::{Code, Context, Error, Identity, Participant, Result, Retry, WriteOptions};
 
 use super::jobs::Programs;
@@ -25,7 +26,10 @@ pub(crate) fn open_clone(
     host: &Host,
     git: &Environment,
 ) -> Result<(Repo, Isolation)> {
-    let repo = Repo::at(&settings.clone, settings.git(git)?)?;
+    let mut repo = Repo::at(&settings.clone, settings.git(git)?)?;
+    if settings.reads_first {
+        repo = apart_from_authors(repo)?;
+    }
     let named = settings.source.iter().map(|top| top.join(".git"));
     let repo = repo.with_sources(named.chain(known_clones(&settings.directory)?));
     let secrets = settings.secrets().chain(context.sign_state.clone());

@@ -12,7 +12,6 @@ use git_quorum_team::{Code, Error, Result};
 use super::settings::Settings;
 use crate::reviewer::isolation::{Isolation, home_of, is_for_login, prepare_home};
 use crate::service::state::directory::home_in;
-use crate::service::state::signed::SignedSettings;
 
 /// Variables that would lead an agent program to the user's own login.
 const OWN_LOGIN: [&str; 4] = [
@@ -39,15 +38,11 @@ pub(crate) fn check_settings(text: &str, file: &Path, repo: &Repo, host: &Host) 
 /// Runs logins on the terminal, each in the home of its reviewer. Without names, these are the
 /// presets whose home has no file yet, and that get no variable for an API key or a provider.
 pub(crate) fn log_in(
-    file: &Path,
+    settings: &Settings,
     names: &[MemberName],
     host: &Host,
     announce: impl Fn(&MemberName),
 ) -> Result<()> {
-    let Some(signed) = SignedSettings::read(file)? else {
-        return Ok(());
-    };
-    let settings = Settings::parse(signed.text(), file, host)?;
     let has_login = |name| {
         settings
             .reviewers

@@ -6,14 +6,15 @@ use std::sync::atomic::AtomicBool;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::quote;
-use git_quorum_team::Result;
+use git_quorum_repository::repo::Environment;
 use git_quorum_team::host::Host;
 use git_quorum_team::session::Session;
+use git_quorum_team::{Context, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::main_branch::check_main;
-use super::opening::open_programs;
+use super::opening::{open_clone, open_programs};
 use super::settings::Settings;
 use super::testers::Testers;
 use crate::reviewer::isolation::Isolation;
@@ -107,7 +108,7 @@ impl Proof {
             for (name, program) in &programs {
                 self.reads_keys |= settings.keys.values().any(|key| program.can_read(key));
                 if self.reviewers.get(name) != Some(&Trial::Passed) {
-                    let kept = settings.directory.join("trials").join(name.as_str());
+                    let kept = trial_directory(settings, name);
                     let stand_in = stand_ins.get(name).map(AsRef::as_ref);
                     let trial = move || review(name, (program, stand_in), assignment, &kept, stop);
                     reviews.push((name, scope.spawn(trial)));
@@ -154,6 +155,32 @@ impl Proof {
         }
         Ok(())
     }
+}
+
+/// Gives each reviewer of some settings a small change. Needs no ledger.
+pub(crate) fn try_reviewers(
+    settings: &Settings,
+    context: &Context,
+    host: &Host,
+) -> Result<BTreeMap<MemberName, Trial>> {
+    let git = Environment::scrubbed(host.environment.clone());
+    let of_jobs = settings.host(host);
+    let (repo, isolation) = open_clone(settings, context, &of_jobs, &git)?;
+    let assignment = Assignment::trial(&repo)?;
+    let (programs, stand_ins) = open_programs(settings, &of_jobs, &isolation)?;
+    let mut trials = BTreeMap::new();
+    for (name, program) in &programs {
+        let stand_in = stand_ins.get(name).map(AsRef::as_ref);
+        let kept = trial_directory(settings, name);
+        let stop = AtomicBool::new(false);
+        let trial = review(name, (program, stand_in), &assignment, &kept, &stop);
+        trials.insert(name.clone(), trial);
+    }
+    Ok(trials)
+}
+
+fn trial_directory(settings: &Settings, reviewer: &MemberName) -> PathBuf {
+    settings.directory.join("trials").join(reviewer.as_str())
 }
 
 fn review(

@@ -12,6 +12,8 @@ use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::reader::read_text;
 use git_quorum_repository::repo::{Environment, Keeping};
+use git_quorum_repository::store::charter_in_force;
+use git_quorum_team::approver::models;
 use git_quorum_team::file::directory_of;
 use git_quorum_team::host::toolchains::chooses_versions;
 use git_quorum_team::host::{Host, Words};
@@ -45,7 +47,11 @@ pub(crate) struct Settings {
     /// What events call the panel.
     #[serde(skip)]
     pub name: String,
-    /// A clone of the repository.
+    /// Whether its reviewers are the models of a team, and run in that team's watcher.
+    #[serde(skip)]
+    pub reads_first: bool,
+    /// A clone of the repository. Empty until the file is read.
+    #[serde(default)]
     pub clone: PathBuf,
     pub remote: Option<String>,
     /// The clone in which people work. Checks get its tags, submodules and files of Git LFS.
@@ -180,6 +186,33 @@ impl Settings {
 
     /// Parses the text of a settings file.
     pub(crate) fn parse(text: &str, file: &Path, host: &Host) -> Result<Self> {
+        let settings = Self::as_written(text, file)?;
+        if settings.clone.as_os_str().is_empty() {
+            return Err(invalid(file, "It names no `clone`."));
+        }
+        Self::completed(settings, file, host)
+    }
+
+    /// Parses the settings of a team's models. The watcher of `clone` does all but the reviews.
+    pub(crate) fn of_models(text: &str, file: &Path, clone: &Path, host: &Host) -> Result<Self> {
+        let written = Self::as_written(text, file)?;
+        if !written.testers.is_empty() || written.mirror.is_some() {
+            return Err(invalid(
+                file,
+                "The models of a team have no [testers] and no [mirror].",
+            ));
+        }
+        let settings = Self {
+            reads_first: true,
+            clone: clone.to_owned(),
+            directory: directory_of(file).to_owned(),
+            land: false,
+            ..written
+        };
+        Self::completed(settings, file, host)
+    }
+
+    fn as_written(text: &str, file: &Path) -> Result<Self> {
         let mut settings: Self = toml::from_str(text).map_err(|error| {
             let start = error.span().map_or(0, |span| span.start);
             let line = text.get(..start).unwrap_or_default().split('\n').count();
@@ -188,6 +221,11 @@ impl Settings {
         settings.file = file.to_owned();
         settings.text = text.to_owned();
         settings.name = quote::path(file.file_stem().unwrap_or_default());
+        Ok(settings)
+    }
+
+    /// Applies the presets, and makes all paths absolute.
+    fn completed(mut settings: Self, file: &Path, host: &Host) -> Result<Self> {
         if settings.directory.as_os_str().is_empty() {
             settings.directory = file.with_extension("d");
         }
@@ -250,8 +288,24 @@ impl Settings {
         TeamDuties::of(tally, &self.mirror.as_ref()?.member)
     }
 
+    /// Returns the models of the charter in force. There are none for a panel.
+    pub(crate) fn models_under(&self, tally: &Tally) -> Vec<MemberName> {
+        match charter_in_force(tally) {
+            Some(charter) if self.reads_first => models(charter).into_iter().cloned().collect(),
+            _ => Vec::new(),
+        }
+    }
+
     /// Returns the settings with which the panel runs under a ledger.
     pub(crate) fn under(&self, tally: &Tally, host: &Host) -> Result<Self> {
+        if self.reads_first {
+            // The settings come before the charter admits a model, and stay after it has left.
+            let admitted = self.models_under(tally);
+            let mut settings = self.clone();
+            settings.reviewers.retain(|name, _| admitted.contains(name));
+            settings.keys.retain(|name, _| admitted.contains(name));
+            return Ok(settings);
+        }
         let Some(assignment) = self.assignment(tally) else {
             return Ok(self.clone());
         };

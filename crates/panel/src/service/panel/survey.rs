@@ -68,7 +68,8 @@ impl Survey {
         let (tally, now) = (&session.loaded.tally, sources.clock.now());
         self.forget_closed(open);
         let mut unwanted = BTreeSet::new();
-        if !open.is_empty() {
+        // In a team, she sees for herself what comes again.
+        if !open.is_empty() && !sources.roster.reads_first {
             unwanted = repetition::unwanted(tally, session.charter()?.1);
             self.fingerprints
                 .retain(|id, _| open.contains_key(id) || unwanted.contains(id));
@@ -156,6 +157,7 @@ impl Survey {
             blocker: view.status.blocker(),
             kind_for_person: kind_for_person(session, view),
             paths: self.paths.get(&id).cloned().unwrap_or_default(),
+            due_models: view.status.due_models.clone(),
             needs_outsider: sources.roster.leaves_to_outsiders(&view.status),
             exempt_files: self.exempt_files(session, id, &verdicts)?,
             verdicts,

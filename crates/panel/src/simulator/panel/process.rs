@@ -227,9 +227,11 @@ impl Process {
             let ago = Duration::from_millis((now - seen) as u64);
             situation.last_seen.insert(*change, ago);
         }
-        self.planner.take_turns(&situation, |one, other| {
-            overlap(situation.tally, one, other)
-        });
+        if !self.roster.reads_first {
+            self.planner.take_turns(&situation, |one, other| {
+                overlap(situation.tally, one, other)
+            });
+        }
         let plan = self.planner.plan(&situation, self.load, results);
         super::promises::check_conflict_queue(situation.tally, &plan);
         self.conflict_queue = plan.conflict_queue.clone();
@@ -398,6 +400,7 @@ impl Disk {
         let state = match report.state {
             _ if proposal.is_for_forge() => forge_state(tally, proposal),
             _ if is_over => return None,
+            _ if tally.undecided_below(version).next().is_some() => ProposalState::Stacked,
             State::Open => ProposalState::Open,
             State::Approved => ProposalState::Approved,
             _ if tally.slot_for_renewal(version).is_none() => return None,
@@ -435,6 +438,7 @@ impl Disk {
                 Some(it) if it.text == UNANSWERED => Guard::Unknown,
                 _ => Guard::Clear,
             },
+            due_models: status.due_models.clone(),
             needs_outsider: roster.leaves_to_outsiders(&status),
             verdicts,
             exempt_files: Some(BTreeSet::from([EXEMPT.to_owned()])),

@@ -51,7 +51,8 @@ pub(crate) fn check_statements(
             }
         }
         assert_eq!(own.map(|it| it.verdict), Some(review.verdict), "{member}");
-        if review.verdict != Verdict::Approve {
+        // The approval of a model lets nothing in, so it waits for no other one.
+        if review.verdict != Verdict::Approve || roster.reads_first {
             continue;
         }
         if own.is_some_and(|it| it.stands_in_for.is_some()) {

@@ -58,6 +58,7 @@ impl Schedule {
     fn new(seed: u64) -> Self {
         let mut dice = Dice::new(seed);
         let setup = Setup {
+            is_team: false,
             reviewers: dice.pick(&[1, 2, 3, 3, 4]),
             has_check: dice.chance(85),
             is_confined: dice.chance(70),

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use git_quorum_core::charter::{
-    Charter, Condition, History, Holders, Member, MemberKind, MemberName, Policy, ProposedCharter,
-    Version, Workflow,
+    Approval, ApprovalRule, Charter, Condition, History, Holders, Member, MemberKind, MemberName,
+    Policy, ProposedCharter, Version, Workflow,
 };
 use git_quorum_core::consensus::{Subject, Tally};
 use git_quorum_core::id::{Digest, EntryId};
@@ -13,6 +13,7 @@ use git_quorum_core::ledger::{
     CharterProposal, CheckReport, Comment, Override, RefProposal, Review, Statement, Verdict,
     Withdraw,
 };
+use git_quorum_team::approver::READS_FIRST;
 use git_quorum_team::changes::landing::renew::vote_and_renew;
 use git_quorum_team::changes::messages::notice_format::Notice;
 use git_quorum_team::changes::signing::draft::append_proposal;
@@ -32,6 +33,7 @@ pub(crate) const EPOCH: i64 = 1_700_006_400_000;
 
 pub(crate) const AUTHORS: [&str; 2] = ["ann", "bob"];
 pub(crate) const OWNER: &str = "owner";
+pub(crate) const BOX: &str = "box";
 pub(crate) const TESTS: &str = "tests";
 
 /// How many steps a panel may take at one moment.
@@ -62,6 +64,8 @@ pub(crate) struct Setup {
     pub has_stand_in: bool,
     /// The author that the panel takes for its mirror.
     pub mirror: Option<&'static str>,
+    /// Whether the reviewers are the models of a team. The owner then approves, and a box votes.
+    pub is_team: bool,
 }
 
 impl Default for Setup {
@@ -78,6 +82,7 @@ impl Default for Setup {
             hears_disputes: false,
             has_stand_in: false,
             mirror: None,
+            is_team: false,
         }
     }
 }
@@ -158,7 +163,34 @@ impl Setup {
         Vec::from_iter((1..=self.reviewers).map(|n| name(&format!("r{n}"))))
     }
 
+    fn charter_of_team(&self) -> Charter {
+        let mut members = vec![member(OWNER, MemberKind::Human, false, false)];
+        members.push(member(BOX, MemberKind::Agent, true, false));
+        members.extend(AUTHORS.map(|author| member(author, MemberKind::Agent, false, false)));
+        for model in self.reviewer_names() {
+            members.push(Member {
+                roles: vec![name(READS_FIRST)],
+                ..member(model.as_str(), MemberKind::Agent, false, false)
+            });
+        }
+        let hers = Some(ApprovalRule::new(
+            Some(Holders::Member(name(OWNER))),
+            1,
+            false,
+        ));
+        let mut policy = Policy::default();
+        policy.history = History::Linear;
+        policy.objections = true;
+        policy.approval = Approval::new(hers.clone(), hers);
+        let parts = (members, vec![MAIN.parse().unwrap()], Vec::new());
+        let rules = (RulesInput::default(), Workflow::default(), policy);
+        assemble_in(Version::FIVE, parts, rules).unwrap()
+    }
+
     fn charter(&self) -> Charter {
+        if self.is_team {
+            return self.charter_of_team();
+        }
         let mut members = vec![member(OWNER, MemberKind::Human, false, true)];
         members.push(member(TESTS, MemberKind::Ci, false, true));
         members.extend(AUTHORS.map(|it| member(it, MemberKind::Agent, false, false)));
@@ -213,6 +245,7 @@ impl Setup {
             }
         }
         Roster {
+            reads_first: self.is_team,
             reviewers: self.reviewer_names().into_iter().collect(),
             with_stand_in: self.has_stand_in.then(|| name("r1")).into_iter().collect(),
             hears_disputes: self.hears_disputes,
@@ -315,10 +348,10 @@ impl World {
         }
     }
 
-    /// Each author fetches, and renews her changes.
+    /// Each author fetches, and renews her changes. The box of a team votes too.
     pub(crate) fn sync_authors(&mut self) {
-        for author in AUTHORS {
-            self.act(author, |writer| drop(vote_and_renew(writer).unwrap()));
+        for member in AUTHORS.into_iter().chain(self.setup.is_team.then_some(BOX)) {
+            self.act(member, |writer| drop(vote_and_renew(writer).unwrap()));
         }
     }
 

@@ -92,6 +92,7 @@ impl Setup {
             ..PanelSetup::default()
         };
         Roster {
+            reads_first: false,
             reviewers: reviewers.iter().copied().map(name).collect(),
             main_tester: None,
             ..setup.roster()

@@ -1,11 +1,13 @@
 //! Words the task for each kind of turn on a change.
 
 use git_quorum_core::charter::MemberName;
+use git_quorum_core::consensus::Tally;
 use git_quorum_core::consensus::{ConditionKind, ConditionReport, Subject};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::Untrusted;
+use git_quorum_repository::wording::with_and;
 
 use super::task::{Task, TaskKind};
 use super::unanswered::comments_for;
@@ -21,6 +23,7 @@ use crate::changes::standing::check_steps::is_unsafe_to_run;
 use crate::changes::standing::lost::lost_proposal;
 use crate::changes::standing::proposal::ProposalView;
 use crate::changes::standing::turn::{Duty, Impediment};
+use crate::changes::versions::notices::could_not_review;
 use crate::changes::versions::replacements::{commented_before, judged_before, replaced_changes};
 use crate::changes::versions::request_versions::standing_reviews;
 use crate::changes::workspace::commits::has_commit_of;
@@ -98,6 +101,7 @@ pub(super) fn review_task(
     let conflict = ahead.map(|it| format!("conflicts with the approved {}", it.short()));
     let mut reasons = Vec::from_iter(conflict);
     reasons.extend(proposal.status.standing.needs_person().cloned());
+    reasons.extend(why_unread(&session.loaded.tally, proposal));
     if let Some(stack) = &proposal.status.stack {
         reasons.push(format!("built on {}", stack.waits_for.short()));
     }
@@ -140,6 +144,16 @@ pub(super) fn review_task(
         _ => ChangeStep::Review(proposal.change_id),
     };
     Task::of(TaskKind::Review, proposal, reason, step)
+}
+
+/// Says why a change comes to a member although a model has not read it.
+fn why_unread(tally: &Tally, proposal: &ProposalView) -> Option<String> {
+    let models = &proposal.status.due_models;
+    if models.is_empty() {
+        return None;
+    }
+    let cause = could_not_review(tally, proposal.id);
+    Some(cause.unwrap_or_else(|| format!("not read by {}", with_and(models))))
 }
 
 pub(super) fn revise_task(session: &Session, proposal: &ProposalView, step: ChangeStep) -> Task {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 
+use crate::approver::is_model;
 use crate::changes::checks::giving_way::yields;
 use crate::changes::discussion::comments::{ShortComment, comments_on, last_review};
 use crate::changes::discussion::former_members::is_removed;
@@ -36,6 +37,13 @@ pub(crate) fn comments_for<'a>(
         )
     });
     comments.retain(|it| !ThreadReply::is_bare_mark(&it.start));
+    // People read the change in place of a model that cannot, so its author has nothing to do.
+    if let Some(charter) = session.loaded.charter() {
+        comments.retain(|comment| {
+            NoticeKind::of(&comment.start) != Some(NoticeKind::CouldNotReview)
+                || !is_model(charter, &comment.entry.member)
+        });
+    }
     if *member == proposal.proposer {
         comments.extend(crossed(session, proposal.change_id, member));
     }

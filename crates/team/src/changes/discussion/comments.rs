@@ -8,6 +8,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Entry, Statement};
 
 use super::former_members::is_removed;
+use crate::approver::directs_reviewers;
 use crate::changes::versions::notices::standing_comments;
 use crate::changes::versions::open::is_pending;
 use crate::excerpt::{REASON, start_of};
@@ -22,7 +23,7 @@ pub(crate) struct ShortComment<'a> {
     pub earlier_version: Option<EntryId>,
 }
 
-/// Returns all that the owners have signed, each with its owner.
+/// Returns all that the people who direct the reviewers have signed, each with its member.
 pub fn statements_of_owners<'a>(
     tally: &'a Tally,
     charter: &Charter,
@@ -30,7 +31,7 @@ pub fn statements_of_owners<'a>(
     let dag = tally.dag();
     let mut found = Vec::new();
     let names = charter.members().iter().map(|it| &it.name);
-    for owner in names.filter(|it| charter.is_owner(it)) {
+    for owner in names.filter(|name| directs_reviewers(charter, name)) {
         let mut lane = dag.tips(owner);
         let mut seen = BTreeSet::new();
         while let Some(entry) = lane.pop().map(|index| dag.entry(index)) {

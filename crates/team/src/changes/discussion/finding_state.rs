@@ -17,6 +17,7 @@ use serde::Serialize;
 use super::comments::statements_of_owners;
 use super::findings::{Finding, SignedFinding, findings_in};
 use crate::Result;
+use crate::approver::directs_reviewers;
 use crate::changes::messages::notice_format::{Notice, OverrulingReason};
 use crate::changes::messages::relayed::RelayedAct;
 use crate::changes::versions::replacements::{replaced_changes, revisions};
@@ -315,7 +316,7 @@ pub fn findings_without_maintainers(
             let counts = match mark {
                 Mark::Dismiss => {
                     said.verdict.is_none()
-                        && charter.is_owner(said.member)
+                        && directs_reviewers(charter, said.member)
                         && is_unquoted(said.text, id)
                 }
                 Mark::Accepted | Mark::Dismissed => false,
@@ -374,7 +375,7 @@ fn dismissals_between<'a>(tally: &'a Tally, charter: &Charter, equal: &[EntryId]
     replaced_changes(tally, *last)
         .take_while(|it| it != first)
         .flat_map(|it| said_about(tally, it))
-        .filter(|it| it.verdict.is_none() && charter.is_owner(it.member))
+        .filter(|said| said.verdict.is_none() && directs_reviewers(charter, said.member))
         .collect()
 }
 

@@ -27,7 +27,9 @@ use super::show::{AboutProposal, Shown, show_to};
 use super::shown_commits::last_read;
 use super::unchecked::Unchecked;
 use crate::answer::Answer;
+use crate::approver::{directs_reviewers, is_model};
 use crate::changes::checks::earlier_failures::earlier_failures;
+use crate::changes::discussion::finding_state::{FindingState, TrackedFinding, findings_of};
 use crate::changes::discussion::shown_rejections::ShownRejections;
 use crate::changes::discussion::threads::{Thread, threads};
 use crate::changes::standing::blocker::Blocker;
@@ -132,6 +134,9 @@ pub struct ReviewMaterial {
     /// The remarks on it and on its earlier versions, each with its replies. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub threads: Vec<Thread>,
+    /// The open findings of the team's models, if the member may dismiss them. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub model_findings: Vec<TrackedFinding>,
     /// The last commits that it brings in, the oldest first. Empty if they are not here.
     pub commits: Bounded<CommitMessage>,
     /// The message of the annotated tag that it proposes.
@@ -328,10 +333,28 @@ fn discussion(session: &Session, about: &AboutProposal, reader: Reader<'_>) -> R
         cited_lines: Vec::from_iter(entries.into_iter().flat_map(|it| session.cited_lines(it))),
         revises: replaced_changes(&session.loaded.tally, proposal.id).next(),
         threads: threads(&session.loaded.tally, proposal.id),
+        model_findings: model_findings(session, proposal, reader.member),
         earlier,
         warnings: unchecked.sentences().to_vec(),
         ..ReviewMaterial::default()
     }
+}
+
+fn model_findings(
+    session: &Session,
+    proposal: &ProposalView,
+    reader: Option<&MemberName>,
+) -> Vec<TrackedFinding> {
+    let mut findings = Vec::new();
+    if let Some(charter) = session.loaded.charter()
+        && reader.is_some_and(|member| directs_reviewers(charter, member))
+        && proposal.state.is_open()
+    {
+        findings = findings_of(&session.loaded.tally, charter, proposal.id);
+        findings
+            .retain(|found| found.state == FindingState::Open && is_model(charter, &found.member));
+    }
+    findings
 }
 
 /// Adds the messages, the patch and the facts.

@@ -1,5 +1,7 @@
 //! What a caller asks of `review`.
 
+use std::collections::BTreeMap;
+
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{Review, Verdict};
@@ -18,6 +20,8 @@ pub struct ReviewRequest {
     pub evidence: Vec<String>,
     pub remarks: Vec<CheckedRemark>,
     pub replies: Vec<ThreadReply>,
+    /// The findings that she dismisses: the id of each, and her reason.
+    pub dismissals: BTreeMap<String, String>,
     /// Whether to approve although the author has withdrawn the proposal, or a member objects.
     pub anyway: bool,
     /// The members whose objections an approval answers.
@@ -36,6 +40,7 @@ impl ReviewRequest {
             evidence: Vec::new(),
             remarks: Vec::new(),
             replies: Vec::new(),
+            dismissals: BTreeMap::new(),
             anyway: false,
             overrules: Vec::new(),
             overrides: false,

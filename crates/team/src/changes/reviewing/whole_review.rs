@@ -12,6 +12,7 @@ use super::rejection::complete_rejection;
 use super::response::ProposalAnswer;
 use super::review_request::ReviewRequest;
 use crate::answer::Answer;
+use crate::changes::discussion::finding_state::Mark;
 use crate::changes::discussion::threads::check_replies;
 use crate::session::writer::Writer;
 use crate::{Code, Error, Result};
@@ -44,8 +45,10 @@ pub fn sign_reviews(
     for review in reviews {
         let id = writer.session().change_id(review.proposal).short();
         // An entry checks itself when it is signed, which is too late for those before it.
-        let has_several_entries =
-            has_several || !review.remarks.is_empty() || !review.replies.is_empty();
+        let has_several_entries = has_several
+            || !review.remarks.is_empty()
+            || !review.replies.is_empty()
+            || !review.dismissals.is_empty();
         match CheckedReview::of(writer, review, seen, has_several_entries) {
             Ok(checked) => all.push(checked),
             Err(mut error) if has_several => {
@@ -117,6 +120,10 @@ impl CheckedReview {
         written.extend(request.replies.iter().map(|it| Comment {
             proposal,
             text: it.signed_text(),
+        }));
+        written.extend(request.dismissals.iter().map(|(id, why)| Comment {
+            proposal,
+            text: Mark::Dismiss.line(id, why).trim_end().to_owned(),
         }));
         let mut verdict = None;
         match request.verdict {

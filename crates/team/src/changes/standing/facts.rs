@@ -1,6 +1,6 @@
 //! All that a standing depends on beside the ledger, as plain data.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
@@ -72,6 +72,10 @@ pub(super) struct MachineFacts {
     pub people: Vec<MemberName>,
     /// The watchers that run here, or whose keys are here.
     pub watchers: BTreeMap<MemberName, Watcher>,
+    /// The models whose programs a watcher of this clone runs, without a failure.
+    pub running_models: BTreeSet<MemberName>,
+    /// The models that a person has paused.
+    pub paused_models: BTreeSet<MemberName>,
     /// Whether a panel reviews the changes of this clone's member.
     pub has_panel: bool,
     /// The order in which that panel lets authors resolve conflicts.

@@ -14,6 +14,7 @@ pub mod lists;
 pub mod lost;
 pub(crate) mod lost_to;
 pub(crate) mod missing_runs;
+mod models_first;
 pub(crate) mod open_steps;
 pub mod origins;
 pub mod outvotable;

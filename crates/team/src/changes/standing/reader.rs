@@ -16,6 +16,7 @@ use super::state::obstacle_below;
 use super::status::{Status, missing_approvers};
 use super::value::Standing;
 use crate::Result;
+use crate::approver::models;
 use crate::changes::hazards::guards::needs_merge_by_author;
 use crate::changes::refs::known_queue::known_queue;
 use crate::changes::refs::ref_standing::{RefStanding, ref_standing, standing_of};
@@ -205,13 +206,22 @@ fn machine_facts(session: &Session) -> MachineFacts {
     {
         watchers.extend(watcher_of(session, member).map(|own| (member.name.clone(), own)));
     }
-    MachineFacts {
+    let mut facts = MachineFacts {
         people: people_here(session).unwrap_or_default(),
         watchers,
         has_panel: session.is_author_of_panel(),
         conflict_queue: known_queue(&session.repo),
         blocked_landings: blocked_landings(&session.repo),
+        ..MachineFacts::default()
+    };
+    let mut all_models = session.loaded.charter().map(models).unwrap_or_default();
+    // Finding the pauses reads whole lanes.
+    if !all_models.is_empty() {
+        facts.paused_models = session.paused_reviewers();
+        all_models.retain(|model| is_watching(&session.repo, model, Mark::Reviews));
+        facts.running_models.extend(all_models.into_iter().cloned());
     }
+    facts
 }
 
 /// Returns `None` if this clone has nothing to do with the member's watcher.

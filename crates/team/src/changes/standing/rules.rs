@@ -26,6 +26,7 @@ use crate::changes::forge::request::RequestView;
 use crate::changes::refs::ref_standing::Route;
 use crate::changes::refs::renewable::NotRenewable;
 use crate::changes::versions::clearance::{forge_state, objecting_owners, present_report};
+use crate::changes::versions::model_reviews::is_rejected_by_model;
 use crate::changes::versions::notices::{could_not_review, is_disputed, needs_person};
 use crate::changes::versions::proposal_state::ProposalState;
 use crate::changes::versions::replacements::replaced_unchanged;
@@ -170,7 +171,10 @@ fn weigh_setback(
             is_retried: status.state.is_open() && !due_retries(tally, id).is_empty(),
         },
         // A disputed rejection stops the change too, but its author has nothing to do yet.
-        Standing::Rejected(_) if machine.has_panel && is_under_dispute(tally, id) => {
+        Standing::Rejected(_)
+            if (machine.has_panel || is_rejected_by_model(tally, id))
+                && is_under_dispute(tally, id) =>
+        {
             Standing::Rejected(Rejection::Disputed)
         }
         Standing::Rejected(_) if !rejection_stops(status, tally, report) => {
@@ -183,7 +187,11 @@ fn weigh_setback(
 fn rejection_stops(status: &Status, tally: &Tally, report: &ProposalReport) -> bool {
     let id = report.id;
     // A panel does not outvote one of its own programs.
-    if status.state.is_lost() || status.has_objection() || is_rejected_by_program(tally, id) {
+    if status.state.is_lost()
+        || status.has_objection()
+        || is_rejected_by_program(tally, id)
+        || is_rejected_by_model(tally, id)
+    {
         return true;
     }
     if status.is_for_forge {

@@ -13,14 +13,16 @@ use serde::Serialize;
 
 use super::blocker::Blocker;
 use super::lost_to::LostTo;
-use super::turn::{Due, Duty, Impediment, Turn};
+use super::turn::{Actor, Due, Duty, Impediment, Turn};
 use super::value::{Rejection, Stage, Standing, StandingFields};
+use crate::approver::is_model;
 use crate::change_step::ChangeStep;
 use crate::changes::discussion::former_members::is_removed;
 use crate::changes::discussion::objection::ObjectionView;
 use crate::changes::forge::request::RequestView;
 use crate::changes::messages::relayed::Relayed;
 use crate::changes::refs::conflict_queue::{Ahead, ConflictQueue, QueuePlace};
+use crate::changes::versions::model_reviews::is_rejected_by_model;
 pub use crate::changes::versions::proposal_state::ProposalState;
 use crate::changes::workspace::deliveries::Reached;
 
@@ -44,9 +46,12 @@ pub struct Status {
     /// What the rules still ask of members, also where it is not their turn yet.
     #[serde(skip)]
     pub(crate) dues: Vec<Due>,
-    /// The approvers who get the change once its tests have passed.
+    /// The members who get the change once its tests have passed, and the models have read it.
     #[serde(skip)]
     pub held_reviews: Vec<MemberName>,
+    /// The models that should read it now, whether or not anybody waits for them.
+    #[serde(skip)]
+    pub due_models: Vec<MemberName>,
     /// The undecided batch that carries it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub open_batch: Option<EntryId>,
@@ -152,6 +157,7 @@ impl Status {
             agent: None,
             dues: Vec::new(),
             held_reviews: Vec::new(),
+            due_models: Vec::new(),
             turns: Vec::new(),
             open_batch: None,
             replaced_by: None,
@@ -359,6 +365,11 @@ impl Status {
         matches!(self.line, Some(QueuePlace::Ready | QueuePlace::Behind(_)))
     }
 
+    /// Returns whether a watcher of this clone has a turn.
+    pub fn has_watcher_at_work(&self) -> bool {
+        self.turns.iter().any(|turn| turn.actor == Actor::Watcher)
+    }
+
     /// Returns the members from whom the next step is missing.
     pub fn awaited_members(&self) -> &BTreeSet<MemberName> {
         &self.lacks.1
@@ -410,6 +421,18 @@ pub(crate) fn rejecters(opinions: &[Opinion]) -> BTreeSet<MemberName> {
         .collect()
 }
 
+/// The same, without the models that another member has relieved by judging the change.
+pub(super) fn rejecters_with_say(tally: &Tally, report: &ProposalReport) -> BTreeSet<MemberName> {
+    let mut members = rejecters(&report.opinions);
+    if !members.is_empty()
+        && let Some(charter) = charter_in_force(tally)
+        && !is_rejected_by_model(tally, report.id)
+    {
+        members.retain(|member| !is_model(charter, member));
+    }
+    members
+}
+
 /// Returns the members that a proposal waits for. It waits for no owner who holds a check only to
 /// waive it.
 pub(crate) fn missing_members(tally: &Tally, report: &ProposalReport) -> BTreeSet<MemberName> {
@@ -439,7 +462,10 @@ pub(super) fn missing_approvers(report: &ProposalReport) -> BTreeSet<MemberName>
 /// Returns whether a change has a rejection that nobody has answered, overruled or outvoted.
 pub(super) fn is_rejected(tally: &Tally, report: &ProposalReport) -> bool {
     let id = report.id;
-    let rejecters = rejecters(&report.opinions);
+    if is_rejected_by_model(tally, id) {
+        return true;
+    }
+    let rejecters = rejecters_with_say(tally, report);
     if charter_in_force(tally).is_some_and(|charter| charter.policy().objections) {
         let objections = tally.objections(id);
         return objections

@@ -8,6 +8,7 @@ use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::store::{charter_in_force, is_ledger_of_start};
 
 use super::facts::{ChangeFacts, MachineFacts, Watcher};
+use super::models_first::FirstReading;
 use super::status::Status;
 use super::tests_first::awaits_tests;
 use super::turn::{Actor, Due, Duty, Impediment, Turn};
@@ -35,6 +36,7 @@ pub(super) fn add_turns(
     if status.standing.has_ended() {
         return;
     }
+    let first_reading = FirstReading::of(tally, proposal.id, status, machine);
     let mut change = Change {
         tally,
         charter,
@@ -42,6 +44,7 @@ pub(super) fn add_turns(
         status,
         facts,
         machine,
+        first_reading,
         turns: Vec::new(),
         held_reviews: Vec::new(),
     };
@@ -52,6 +55,7 @@ pub(super) fn add_turns(
     change.add_owners();
     change.add_last_resort();
     change.add_people();
+    let due_models = change.due_models();
     let Change {
         turns,
         held_reviews,
@@ -59,6 +63,7 @@ pub(super) fn add_turns(
     } = change;
     status.turns = turns;
     status.held_reviews = held_reviews;
+    status.due_models = due_models;
     if let AgentState::Reached(reached) = facts.agent {
         status.agent = Some(reached);
     }
@@ -72,6 +77,7 @@ struct Change<'a> {
     status: &'a Status,
     facts: &'a ChangeFacts,
     machine: &'a MachineFacts,
+    first_reading: FirstReading,
     turns: Vec<Turn>,
     held_reviews: Vec<MemberName>,
 }
@@ -92,6 +98,12 @@ impl Change<'_> {
             Duty::Renew if needs_revision => return,
             // Nor does a panel spend a review or a run on that.
             Duty::Review | Duty::Check { .. } if needs_revision && self.is_of_panel(member) => {
+                return;
+            }
+            // A run on one version has failed for good, so no tester takes up its renewal.
+            Duty::Check { .. }
+                if self.status.standing == (Standing::FailedCheck { is_retried: false }) =>
+            {
                 return;
             }
             Duty::Review => return self.add_review(member),
@@ -127,23 +139,52 @@ impl Change<'_> {
         if self.facts.is_unreadable {
             return self.give(author, Duty::Renew, Actor::Other);
         }
-        if is_approver(self.charter, member)
-            && let Some(runs) = awaits_tests(
-                self.tally,
-                self.proposal.id,
-                self.status,
-                self.facts,
-                self.machine,
-            )
-        {
-            self.held_reviews.push(member.clone());
-            // The rules need not ask for these runs yet, as for a level of a stack.
-            for run in runs {
-                self.give(&run.member, run.duty, Actor::Watcher);
-            }
-            return;
+        let Some(earlier) = self.steps_before_review(member) else {
+            return self.give(member, Duty::Review, Actor::Member);
+        };
+        self.held_reviews.push(member.clone());
+        // The rules need not ask for these steps, as for the run on a level of a stack.
+        for step in earlier {
+            self.give(&step.member, step.duty, Actor::Watcher);
         }
-        self.give(member, Duty::Review, Actor::Member);
+    }
+
+    /// Returns what watchers do before a member's review: first the tests, and then the models. That is
+    /// empty if either has sent the change back to its author. `None` if the review waits for nothing.
+    fn steps_before_review(&self, member: &MemberName) -> Option<Vec<Due>> {
+        let models = &self.first_reading.awaited;
+        if (is_approver(self.charter, member) || !models.is_empty())
+            && let Some(runs) = self.awaited_runs()
+        {
+            return Some(runs);
+        }
+        if models.is_empty() && !self.first_reading.is_sent_back {
+            return None;
+        }
+        let reviews = models.iter().map(|model| Due {
+            member: model.clone(),
+            duty: Duty::Review,
+        });
+        Some(reviews.collect())
+    }
+
+    fn awaited_runs(&self) -> Option<Vec<Due>> {
+        awaits_tests(
+            self.tally,
+            self.proposal.id,
+            self.status,
+            self.facts,
+            self.machine,
+        )
+    }
+
+    /// Returns the models that should read the change now. A change that fails is not worth their quota.
+    fn due_models(&self) -> Vec<MemberName> {
+        let unread = &self.first_reading.unread;
+        if unread.is_empty() || self.facts.is_unreadable || self.awaited_runs().is_some() {
+            return Vec::new();
+        }
+        unread.clone()
     }
 
     /// Returns who runs the command of a check. `None` while the member's tools would refuse to.

@@ -10,7 +10,7 @@ use super::open_steps::OpenSteps;
 use super::proposal::{ForcedMove, ProposalView};
 use super::reader::StatusReader;
 use super::state::{closer, obstacle_below};
-use super::status::{Origin, ProposalState, rejecters};
+use super::status::{Origin, ProposalState, rejecters_with_say};
 use crate::changes::checks::failures::failed_checks;
 use crate::changes::refs::ref_standing::{RefStanding, standing_of, stranded_decisions};
 use crate::changes::versions::clearance::{forge_state, present_report};
@@ -95,7 +95,7 @@ pub(super) fn view_with(reader: &StatusReader<'_>, id: EntryId) -> Result<Propos
         batch,
         accepts,
         quorum: report.quorum,
-        rejections: rejecters(&report.opinions),
+        rejections: rejecters_with_say(tally, &report),
         failures: failed_checks(tally, &report),
         approvals: report.approvals,
         // The first condition is the quorum, which has fields of its own.

@@ -4,6 +4,7 @@ pub mod clearance;
 pub mod decided_value;
 pub mod for_person;
 pub mod inherited;
+pub mod model_reviews;
 pub mod notices;
 pub mod open;
 pub(crate) mod proposal_state;

@@ -12,6 +12,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::limits::RENEWAL_DISTANCE;
 use git_quorum_repository::store::charter_in_force;
 
+use super::model_reviews::is_rejected_by_model;
 use crate::approver::approvers;
 
 /// Returns whether a proposal is stacked on a change that no decision brings yet.
@@ -46,12 +47,15 @@ pub(crate) fn can_follow_lower(tally: &Tally, id: EntryId) -> bool {
     matches!(state, Some(State::Open | State::Approved)) || tally.slot_for_renewal(lowest).is_some()
 }
 
-/// Returns whether an objection or a failed check holds up a change below a proposal. Its author will
-/// probably revise it, so reviews of the proposal would be lost.
+/// Returns whether an objection, a model or a failed check holds up a change below a proposal. Its author
+/// will probably revise it, so reviews of the proposal would be lost.
 pub(crate) fn is_stopped_below(tally: &Tally, id: EntryId) -> bool {
     tally.undecided_below(id).any(|lower| {
         let objections = tally.objections(lower);
-        objections.iter().any(|it| it.is_about_this_change)
+        objections
+            .iter()
+            .any(|objection| objection.is_about_this_change)
+            || is_rejected_by_model(tally, lower)
             || tally.version_that_cannot_pass(lower).is_some()
     })
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, HashMap};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::store::charter_in_force;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -13,6 +14,7 @@ use super::commits::Commits;
 use super::moved_line::follow;
 use super::testimony::Testimony;
 use crate::Result;
+use crate::approver::is_model;
 use crate::changes::discussion::finding_state::{
     FindingState, TrackedFinding, apply_overrulings, findings_of, findings_without_maintainers,
     held_approvals,
@@ -257,6 +259,21 @@ pub(super) fn acceptance(
             testimony.maintainers_in(&relayed),
             reason_in(&review.text).to_owned(),
         ));
+    }
+    // A model cannot object, so an approval that knows its rejection needs no overruling.
+    if let Some(rejection) = last
+        && is_model(testimony.charter, objector)
+    {
+        let mut approvals = Vec::from_iter(testimony.timely_reviews());
+        approvals.retain(|review| {
+            review.verdict == Verdict::Approve
+                && !is_model(testimony.charter, &review.member.name)
+                && follows(tally, review.entry, rejection.entry)
+        });
+        let members = approvals
+            .iter()
+            .map(|review| Claim::established(&review.member.name));
+        return Some((members.collect(), approvals.first()?.text.clone()));
     }
     let mut amendments = Vec::from_iter(&facts.overrides);
     // Too few overrulings leave an objection standing.

@@ -11,8 +11,8 @@ mod update;
 
 pub use record::apart_from_authors;
 pub use setting::{
-    CI_URL_KEY, CONFINE_KEY, NEED_SERVICE_KEY, READ_KEY, Setting, TOKEN_FILE_KEY, TestSettings,
-    UNCONFINED_KEY,
+    CI_URL_KEY, CONFINE_KEY, NEED_SERVICE_KEY, READ_KEY, REVIEWERS_KEY, Setting, TOKEN_FILE_KEY,
+    TestSettings, UNCONFINED_KEY,
 };
 pub use signed::{Content, Serial, SignedCopy};
 pub use update::{RecordUpdate, note_on_unconfirmed, record_restrictions, update_record};

@@ -6,7 +6,6 @@ use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
 use git_quorum_audit::dsse::Envelope;
-use git_quorum_core::charter::{Charter, Member, MemberKind};
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::signer::Signer;
@@ -15,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::setting::TestSettings;
 use super::signed::{Content, Serial, SignedCopy};
-use crate::approver::is_approver;
+use crate::approver::confirmers;
 use crate::file::{create_private_directory, directory_of, json_line, replace};
 use crate::session::pinned_ledger;
 use crate::session::settings::TEAM_KEYS;
@@ -171,18 +170,4 @@ impl<'a> Record<'a> {
         *checked = Some((digest, counts));
         Ok(counts)
     }
-}
-
-/// Returns the people whose signature confirms settings: those who approve charters. Where only
-/// programs do that, the approvers take their place.
-pub(super) fn confirmers(charter: &Charter) -> Vec<&Member> {
-    let mut people = Vec::from_iter(charter.members());
-    people.retain(|member| member.kind == MemberKind::Human);
-    let rule = charter.approval_of_charters();
-    if people.iter().any(|person| rule.is_held_by(person)) {
-        people.retain(|person| rule.is_held_by(person));
-    } else {
-        people.retain(|person| is_approver(charter, &person.name));
-    }
-    people
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use git_quorum_repository::quote::{self, shell_word};
+use git_quorum_repository::reader::read_text;
 use git_quorum_repository::repo::{RUNNER, Repo};
 use serde::{Deserialize, Serialize};
 
@@ -28,6 +29,12 @@ pub const TOKEN_FILE_KEY: &str = "quorum.ciTokenFile";
 /// The setting with the repository's address, for a forge whose API the remote does not lead to.
 pub const CI_URL_KEY: &str = "quorum.ciUrl";
 
+/// The setting that names the file with the programs of the team's models.
+pub const REVIEWERS_KEY: &str = "quorum.reviewers";
+
+/// The size of the largest such file, in bytes.
+const REVIEWERS_BYTES: usize = 1 << 16;
+
 /// One value of a Git setting, or one option of a watcher.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -39,6 +46,11 @@ pub enum Setting {
     NeedService(bool),
     TokenFile(String),
     CiUrl(String),
+    /// The file of `quorum.reviewers`. Its text says what runs, so an edit makes another setting.
+    Reviewers {
+        file: PathBuf,
+        text: String,
+    },
     /// `--unconfined`
     UnconfinedWatcher,
     /// `--warm`
@@ -89,6 +101,15 @@ impl fmt::Display for Setting {
             Self::NeedService(needs) => format!("{NEED_SERVICE_KEY} {needs}"),
             Self::TokenFile(file) => format!("{TOKEN_FILE_KEY} {}", shell_word(file)),
             Self::CiUrl(url) => format!("{CI_URL_KEY} {}", shell_word(url)),
+            Self::Reviewers { file, text } => {
+                let mut lines = Vec::from_iter(text.lines().map(str::trim));
+                lines.retain(|line| !line.is_empty() && !line.starts_with('#'));
+                format!(
+                    "{REVIEWERS_KEY} {}: {}",
+                    quote::shell_path(file),
+                    lines.join(" ")
+                )
+            }
             Self::UnconfinedWatcher => "--unconfined".to_owned(),
             Self::Warm => "--warm".to_owned(),
             Self::Variable(given) => {
@@ -137,6 +158,12 @@ impl TestSettings {
         }
         all.extend(repo.config(TOKEN_FILE_KEY)?.map(Setting::TokenFile));
         all.extend(repo.config(CI_URL_KEY)?.map(Setting::CiUrl));
+        // A file that cannot be read must not stop the tests. Changes then go straight to people.
+        if let Some(file) = repo.config_path(REVIEWERS_KEY)?
+            && let Ok(text) = read_text(&file, REVIEWERS_BYTES)
+        {
+            all.insert(Setting::Reviewers { file, text });
+        }
         Ok(Self(all))
     }
 
@@ -195,6 +222,14 @@ impl TestSettings {
         })
     }
 
+    /// The file with the programs of the team's models, and the text that holds for it.
+    pub fn reviewers(&self) -> Option<(&Path, &str)> {
+        self.iter().find_map(|setting| match setting {
+            Setting::Reviewers { file, text } => Some((file.as_path(), text.as_str())),
+            _ => None,
+        })
+    }
+
     /// Returns those that a watcher gets on its command line.
     pub fn options(&self) -> Self {
         let options = self.iter().filter(|setting| setting.is_option());
@@ -247,6 +282,10 @@ mod tests {
             Setting::NeedService(false),
             Setting::TokenFile("token".to_owned()),
             Setting::CiUrl("https://forge.example".to_owned()),
+            Setting::Reviewers {
+                file: "/panel.toml".into(),
+                text: "[reviewers.claude]".to_owned(),
+            },
             Setting::UnconfinedWatcher,
             Setting::Warm,
             Setting::Variable("A=secret".to_owned()),

@@ -4,8 +4,9 @@
 use git_quorum_core::charter::MemberName;
 use git_quorum_repository::repo::Repo;
 
-use super::record::{Record, confirmers};
+use super::record::Record;
 use super::setting::TestSettings;
+use crate::approver::confirmers;
 use crate::session::identity::{file_signer, only_at_terminal};
 use crate::session::own_key::OwnKey;
 use crate::session::speaker::has_author_here;

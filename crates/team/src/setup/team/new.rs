@@ -87,6 +87,8 @@ pub struct NewTeam {
     pub approvers: Vec<MemberName>,
     /// The members that only propose and comment.
     pub authors: Vec<MemberName>,
+    /// The models that read each change first. Their keys exist already.
+    pub models: Vec<Member>,
     /// How many approvals a change needs. `None` means those of a quorum.
     pub approvals: Option<Approvals>,
     /// The format version. `None` means the highest one.
@@ -688,6 +690,7 @@ impl<'a> TeamPlan<'a> {
                 .iter()
                 .map(|it| member_with(&it.name, it.key)),
         );
+        members.extend(self.request.models.iter().cloned());
         let (approvers, others): (Vec<_>, Vec<_>) = members
             .into_iter()
             .partition(|it| self.request.approvers.contains(&it.name));

@@ -7,13 +7,19 @@ use std::path::PathBuf;
 
 use git_quorum_core::charter::{MemberName, PublicKey};
 use git_quorum_core::id::EntryId;
-use git_quorum_panel::start::{AppOptions, BranchOptions, Start, Started, show_ci, start};
+use git_quorum_panel::start::{
+    AppOptions, BranchOptions, Start, Started, is_about_models, show_ci, start,
+};
 use git_quorum_repository::hint::Hint;
 use git_quorum_team::charter::workflow::parse_names;
 use git_quorum_team::detection::ci::Coverage;
-use git_quorum_team::{Code, Error, Outcome, parse_name, pasted_key};
+use git_quorum_team::setup::team::check_has_no_watcher;
+use git_quorum_team::{Code, Outcome, parse_name, pasted_key};
 
 use super::request_args::{REQUESTS, RequestArgs};
+use crate::cli::commands::start_team_watcher;
+use crate::cli::panel::ModelProposal;
+use crate::cli::panel::models::{Admission, add_models, reply_for_models};
 use crate::cli::panel::person::at_site;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
@@ -38,7 +44,8 @@ const MOVING: &str = "Moving and recovery";
 /// It finds the reviewers and the tests that you do not name, and asks you to confirm its plan. If
 /// you run it again, it changes what the options name, and starts the service if that is down. A
 /// change needs the owner's passphrase. In the clone of a team's member, it proposes the reviewers
-/// as members.
+/// as members. If that team has an approval rule, they get no vote, and its watcher runs them, as
+/// after `git quorum charter add-member NAME --reviewer PROGRAM`.
 ///
 /// With --pull-requests, the forge merges instead: the reviewers read its pull requests, and its CI
 /// tests them. A list such as --expect replaces the earlier one, and an empty value clears it.
@@ -192,7 +199,12 @@ pub(crate) const EXAMPLES: Examples = &[
     ),
 ];
 
-pub(crate) const DATA: Data = Data::either::<Started, Coverage>();
+pub(crate) const DATA: Data = Data::Schema(|generator| {
+    let started = generator.subschema_for::<Started>();
+    let coverage = generator.subschema_for::<Coverage>();
+    let admission = generator.subschema_for::<Admission>();
+    schemars::json_schema!({"anyOf": [started, coverage, admission]})
+});
 
 pub(crate) fn run(args: StartArgs) -> CommandResult {
     let owner_key = args.owner_key.clone();
@@ -201,6 +213,13 @@ pub(crate) fn run(args: StartArgs) -> CommandResult {
     at_site(owner_key.as_deref(), |site| {
         if only_shows_ci {
             return reply(show_ci(site, &request)?, ci_text::whole_list, never);
+        }
+        if is_about_models(site, &request)? {
+            let mut added = add_models(site, &request, ModelProposal::default())?;
+            if check_has_no_watcher(site.repo).is_ok() {
+                added.notes.extend(start_team_watcher(site.repo)?);
+            }
+            return reply_for_models(site, added);
         }
         let answer = start(site, &request)?;
         let has_failed = answer.outcome != Outcome::Yes;
@@ -213,8 +232,7 @@ pub(crate) fn run(args: StartArgs) -> CommandResult {
 
 impl StartArgs {
     fn into_request(self) -> Result<Start, Failure> {
-        let directory = std::env::current_dir().and_then(|it| it.canonicalize());
-        let directory = directory.map_err(|error| Error::file(".".as_ref(), error))?;
+        let directory = shell::working_directory()?;
         Ok(Start {
             reviewers: self.reviewers,
             removed_reviewers: parse_names(&self.removed_reviewers)?,

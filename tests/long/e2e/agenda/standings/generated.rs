@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use testutils::rng::{Rng, cases};
 use testutils::world::Seat;
 
@@ -194,12 +194,19 @@ impl Day {
                 if rejected.any(|old| old != id && self.rejected.contains(old)) {
                     assert!(fixes.contains("fix"), "it is back unfixed: {change}");
                 }
-                if change["rejections"][0].is_null() {
+                // A model has no say once the change is hers.
+                if change["rejections"][0].is_null() || change["rejections"] == json!(["lint"]) {
                     // She cannot approve before she has seen what others have rejected.
-                    if task["kind"] == "review" && self.office.set_up == SetUp::FourVoters {
-                        person.seat.sh(command);
+                    let has_others =
+                        matches!(self.office.set_up, SetUp::FourVoters | SetUp::Model(_));
+                    if task["kind"] == "review" && has_others {
+                        person
+                            .seat
+                            .with("GIT_QUORUM_MEMBER", person.name)
+                            .sh(command);
                     }
-                    person.seat.run(&["approve", id, "--as", person.name]);
+                    let run = person.seat.run(&["approve", id, "--as", person.name]);
+                    println!("{} approves: {}{}", person.name, run.out, run.err);
                 }
             }
             "vote" | "land" => {
@@ -306,12 +313,15 @@ fn play(set_up: SetUp, seed: u64) {
         assert_eq!(has_landed, !day.closed.contains(title), "{title}");
     }
     assert!(!main.dir.join("broken").exists());
+    // Nothing has landed without the approvals that the charter asks for.
+    day.office.her().seat.ok(&["verify"]);
     assert_eq!(day.office.her().seat.git(&["status", "--porcelain"]), "");
 }
 
-/// `STANDING_CASES` days are played, and `STANDING_SEED` is the first seed.
-fn play_days(set_up: SetUp) {
-    let first = cases("STANDING_SEED", 1) + 1000 * set_up as u64;
+/// `STANDING_CASES` days are played, and `STANDING_SEED` is the first seed. `offset` gives each set-up
+/// other days.
+fn play_days(set_up: SetUp, offset: u64) {
+    let first = cases("STANDING_SEED", 1) + 1000 * offset;
     for seed in first..first + cases("STANDING_CASES", 1) {
         play(set_up, seed);
     }
@@ -319,25 +329,50 @@ fn play_days(set_up: SetUp) {
 
 #[test]
 fn in_the_recipe() {
-    play_days(SetUp::Recipe);
+    play_days(SetUp::Recipe, 0);
 }
 
 #[test]
 fn with_two_approvers() {
-    play_days(SetUp::TwoApprovers);
+    play_days(SetUp::TwoApprovers, 1);
 }
 
 #[test]
 fn with_people_and_a_box() {
-    play_days(SetUp::PeopleAndBox);
+    play_days(SetUp::PeopleAndBox, 2);
 }
 
 #[test]
 fn with_four_voters() {
-    play_days(SetUp::FourVoters);
+    play_days(SetUp::FourVoters, 4);
 }
 
 #[test]
 fn under_a_panel() {
-    play_days(SetUp::Panel);
+    play_days(SetUp::Panel, 3);
+}
+
+#[test]
+fn with_a_model_that_approves() {
+    play_days(SetUp::Model(""), 5);
+}
+
+#[test]
+fn with_a_model_that_rejects() {
+    let script = r#"findings='{"blocking":true,"file":"n","what":"It is wrong."}'"#;
+    play_days(SetUp::Model(script), 6);
+}
+
+#[test]
+fn with_a_model_that_flaps() {
+    let script = r#"case $(($(wc -l <"$HOME/runs") % 3)) in
+        0) findings='{"blocking":true,"file":"n","what":"It is wrong."}' ;;
+        1) exit 1 ;;
+    esac"#;
+    play_days(SetUp::Model(script), 7);
+}
+
+#[test]
+fn with_a_model_that_dies() {
+    play_days(SetUp::Model("kill -9 $$"), 8);
 }

@@ -1,9 +1,10 @@
 //! The documented set-ups, with the people and agents who work in them.
 
+use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::Value;
-use testutils::fixtures::solo::Solo;
+use testutils::fixtures::solo::{REVIEWER, Solo};
 use testutils::fixtures::team::{app, soon};
 use testutils::world::{Seat, id};
 
@@ -21,6 +22,8 @@ pub enum SetUp {
     Panel,
     /// "Four voters with separate keys". Alice proposes and has a watcher, and the others type each step.
     FourVoters,
+    /// The recipe with a model, which has this script before its answers.
+    Model(&'static str),
 }
 
 impl SetUp {
@@ -76,9 +79,10 @@ impl Office {
             solo,
         };
         match set_up {
-            SetUp::Recipe => office.follow_recipe(),
+            SetUp::Recipe => office.follow_recipe(""),
+            SetUp::Model(script) => office.add_model(script),
             SetUp::TwoApprovers => {
-                office.follow_recipe();
+                office.follow_recipe("");
                 office.add_approver();
             }
             SetUp::PeopleAndBox => office.invite_people(),
@@ -95,11 +99,19 @@ impl Office {
         self.people.push(Person { name, seat });
     }
 
-    fn follow_recipe(&mut self) {
+    fn add_model(&mut self, script: &str) {
+        self.machine.world.script("review.sh", REVIEWER);
+        self.follow_recipe("--reviewer lint=../review.sh");
+        let settings = self.machine.git(&["config", "quorum.reviewers"]);
+        let before = Path::new(&settings).with_file_name("homes/lint/before");
+        std::fs::write(before, script).unwrap();
+    }
+
+    fn follow_recipe(&mut self, options: &str) {
         // With a runner, the box may test unapproved code on any machine.
         self.machine.git(&["config", "quorum.runner", "env"]);
         self.machine.works(&format!(
-            "git quorum team new --yes --no-passphrase --approver ann {CHECK}"
+            "git quorum team new --yes --no-passphrase --approver ann {CHECK} {options}"
         ));
         self.await_that(|| self.machine.dir.join("AGENTS.md").exists());
         self.machine

@@ -9,7 +9,7 @@ use git_quorum_core::id::Digest;
 use git_quorum_repository::backoff::Backoff;
 use git_quorum_team::changes::versions::replacements::replaced_changes;
 
-use super::history::{is_rejected_by_owner, rejecters};
+use super::history::rejecters;
 use super::plan::{JobId, Planning, ReviewId};
 use super::situation::Situation;
 use crate::reviewer::no_result::{Lack, NoResult, Reaction};
@@ -75,6 +75,10 @@ pub(super) fn hearing_key(rejection: &Opinion) -> Digest {
 impl Attempts {
     pub(crate) fn get(&self, id: &ReviewId) -> Option<&Attempt> {
         self.attempts.get(id)
+    }
+
+    pub(crate) fn is_running(&self, id: &ReviewId) -> bool {
+        self.get(id).is_some_and(|attempt| attempt.is_running)
     }
 
     /// Returns an attempt, which begins now if it is new.
@@ -153,7 +157,7 @@ impl Attempts {
         let mut ids = Vec::from_iter(situation.changes.iter().map(|it| it.id));
         ids.extend(&situation.conflicting);
         ids.extend(rejected.iter().map(|it| it.change));
-        ids.retain(|it| !is_rejected_by_owner(situation, *it));
+        ids.retain(|id| planning.is_for_reviewers(*id));
         let mut wanted = BTreeSet::new();
         for id in ids {
             let versions = replaced_changes(tally, id).chain([id]);

@@ -103,17 +103,23 @@ impl Planner {
             }
         }
         planning.tests = Vec::from_iter(self.checks.running().chain(self.main.running()).cloned());
-        let rejected = rejections::unsettled(situation);
+        let rejected = rejections::unsettled(&planning);
         self.attempts.end_unwanted(&mut planning, &rejected);
-        self.turns.announce(&mut planning);
-        change_queue::plan_renewals(&mut planning);
-        self.checks.end_unwanted(&mut planning);
-        self.checks.report(&mut planning);
-        self.checks.test_again(&mut planning);
-        self.checks.test_for_landing(&mut planning);
-        for change in &situation.changes {
-            let tests = self.checks.test_early(&mut planning, change);
-            reviews::advance(&mut planning, &mut self.attempts, change, tests);
+        if self.roster.reads_first {
+            for change in &situation.changes {
+                reviews::advance_for_team(&mut planning, &mut self.attempts, change);
+            }
+        } else {
+            self.turns.announce(&mut planning);
+            change_queue::plan_renewals(&mut planning);
+            self.checks.end_unwanted(&mut planning);
+            self.checks.report(&mut planning);
+            self.checks.test_again(&mut planning);
+            self.checks.test_for_landing(&mut planning);
+            for change in &situation.changes {
+                let tests = self.checks.test_early(&mut planning, change);
+                reviews::advance(&mut planning, &mut self.attempts, change, tests);
+            }
         }
         for rejection in rejected {
             rejections::advance(&mut planning, &mut self.attempts, rejection);

@@ -11,6 +11,7 @@ use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_team::changes::messages::notice_format::Notice;
 use git_quorum_team::changes::refs::conflict_queue::ConflictQueue;
 use git_quorum_team::changes::reviewing::check::CheckOutcome;
+use git_quorum_team::changes::versions::model_reviews::models_with_say;
 use git_quorum_team::changes::versions::notices::{call_for_person, needs_person};
 use git_quorum_team::changes::versions::request_versions::standing_verdict;
 use git_quorum_team::design::Design;
@@ -20,7 +21,7 @@ use git_quorum_team::runtime::member_loop::SHORTEST;
 use git_quorum_team::session::test_queue::TestQueue;
 use git_quorum_team::{Error, Result};
 
-use super::history::rejecters;
+use super::history::{is_rejected_by_owner, rejecters};
 use super::load::{Load, Priority};
 use super::referral::Referral;
 use super::review_text::Remarks;
@@ -217,6 +218,14 @@ impl<'a> Planning<'a> {
         let mut reviewers = Vec::from_iter(&self.roster.reviewers);
         reviewers.retain(|name| *name != author && self.situation.charter.member(name).is_some());
         reviewers
+    }
+
+    /// Returns whether a verdict of the reviewers could still matter for a change.
+    pub(crate) fn is_for_reviewers(&self, change: EntryId) -> bool {
+        if self.roster.reads_first {
+            return !models_with_say(self.tally, change).is_empty();
+        }
+        !is_rejected_by_owner(self.situation, change)
     }
 
     /// Says that a change needs the owner, unless she has rejected it. Then it is the author's turn.

@@ -55,29 +55,44 @@ pub(super) enum Obstacle {
 impl Referral {
     /// Returns the notice that calls the owner to a change.
     pub(crate) fn on(self, change: EntryId) -> Statement {
+        // The text is all that the ledger keeps, and `CallReason` finds a daily limit in it again.
+        Notice::NeedsPerson(CallReason::Other(&self.to_string())).on(change)
+    }
+}
+
+impl fmt::Display for Referral {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const DISPUTED: &str = "the author disputes a finding";
-        let words = match self {
+        match self {
             Self::DailyLimit { author, limit } => {
-                let author = author.as_str();
-                return Notice::NeedsPerson(CallReason::DailyLimit { author, limit }).on(change);
+                let reason = CallReason::DailyLimit {
+                    author: author.as_str(),
+                    limit: *limit,
+                };
+                reason.fmt(f)
             }
-            Self::KindForPerson(kind) => format!("programs never judge {kind}"),
+            Self::KindForPerson(kind) => write!(f, "programs never judge {kind}"),
             Self::RepeatsRejected(old) => {
-                format!("it repeats {}, which the owner has rejected", old.short())
+                write!(
+                    f,
+                    "it repeats {}, which the owner has rejected",
+                    old.short()
+                )
             }
-            Self::Hazard(hazard) => hazard.to_string(),
-            Self::Unreadable(cause) => cause,
-            Self::NoQuorumWithout(absent) => format!("no quorum without {}", with_commas(&absent)),
-            Self::NeedsApprovalOf(owners) => format!("{} must approve it", with_commas(&owners)),
-            Self::TooManyVersions => format!("{VERSIONS} versions were rejected"),
+            Self::Hazard(hazard) => hazard.fmt(f),
+            Self::Unreadable(cause) => f.write_str(cause),
+            Self::NoQuorumWithout(absent) => write!(f, "no quorum without {}", with_commas(absent)),
+            Self::NeedsApprovalOf(owners) => write!(f, "{} must approve it", with_commas(owners)),
+            Self::TooManyVersions => write!(f, "{VERSIONS} versions were rejected"),
             Self::FindingsDismissed => {
-                "the owner has dismissed findings with these words or lines".to_owned()
+                f.write_str("the owner has dismissed findings with these words or lines")
             }
-            Self::Disputed => DISPUTED.to_owned(),
-            Self::DisputedAgain => format!("{DISPUTED} again"),
-            Self::Unsettled(reviewer, obstacle) => format!("{DISPUTED}, and {reviewer} {obstacle}"),
-        };
-        Notice::NeedsPerson(CallReason::Other(&words)).on(change)
+            Self::Disputed => f.write_str(DISPUTED),
+            Self::DisputedAgain => write!(f, "{DISPUTED} again"),
+            Self::Unsettled(reviewer, obstacle) => {
+                write!(f, "{DISPUTED}, and {reviewer} {obstacle}")
+            }
+        }
     }
 }
 

@@ -9,7 +9,7 @@ use git_quorum_team::changes::versions::request_versions::{
 
 use super::attempts::Attempts;
 use super::disputes;
-use super::history::{is_rejected_by_owner, rejecters};
+use super::history::rejecters;
 use super::plan::{Planning, ReviewId};
 use super::referral::Referral;
 use super::review_text::Remarks;
@@ -18,10 +18,15 @@ use crate::reviewer::prompt::review_key;
 use crate::service::state::memory::Rejection;
 
 /// Returns the rejections whose changes are not withdrawn, approved after all, or rejected by the owner.
-pub(super) fn unsettled<'a>(situation: &Situation<'a>) -> Vec<&'a Rejection> {
-    let (tally, all) = (situation.tally, situation.rejections.iter().copied());
-    let all = all.filter(|it| !is_rejected_by_owner(situation, it.change));
-    Vec::from_iter(all.filter(|it| !tally.is_withdrawn(it.change) && !tally.is_reviewed(it.change)))
+pub(super) fn unsettled<'a>(planning: &Planning<'a>) -> Vec<&'a Rejection> {
+    let tally = planning.tally;
+    let mut all = planning.situation.rejections.clone();
+    all.retain(|Rejection { change, .. }| {
+        !tally.is_withdrawn(*change)
+            && !tally.is_reviewed(*change)
+            && planning.is_for_reviewers(*change)
+    });
+    all
 }
 
 pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, rejection: &Rejection) {

@@ -19,7 +19,7 @@ use git_quorum_team::session::witnesses::Witnesses;
 use super::attempts::{Attempts, StandInRun};
 use super::checks::Tests;
 use super::design::{is_outdated, waits_for_design};
-use super::history::{History, is_rejected_by_owner};
+use super::history::History;
 use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
 use super::referral::Referral;
@@ -63,7 +63,7 @@ pub(super) fn advance<'a>(
     let Some(&first) = reviewers.first() else {
         return;
     };
-    if is_rejected_by_owner(planning.situation, change.id) {
+    if !planning.is_for_reviewers(change.id) {
         return;
     }
     if has_budget(planning, change)
@@ -124,6 +124,41 @@ pub(super) fn advance<'a>(
         && let Some(why) = standing.start(planning, attempts)
     {
         planning.leave_to_owner(speaker, change.id, why);
+    }
+}
+
+/// The same for the models of a team. The change's standing says when they read, and people settle
+/// whatever they cannot.
+pub(super) fn advance_for_team<'a>(
+    planning: &mut Planning<'a>,
+    attempts: &mut Attempts,
+    change: &'a OpenChange,
+) {
+    // A rejection after her verdict would stop nothing, and be an exception in the audit.
+    if !planning.is_for_reviewers(change.id) {
+        return;
+    }
+    let models = planning.reviewers_for(&change.author);
+    let Some(mut standing) = Standing::of(planning, attempts, change, models) else {
+        return;
+    };
+    for (model, reading) in &standing.unsigned {
+        planning.sign(model, Statement::Review(reading.review(change.id, &[])));
+    }
+    if standing.is_rejected {
+        return standing.remember_rejection(planning);
+    }
+    standing
+        .unread
+        .retain(|model| change.due_models.contains(model));
+    if let Some(why) = standing.start(planning, attempts) {
+        // Unlike a call for a person, this lets the author go on waiting.
+        let cause = why.to_string();
+        for model in &standing.unread {
+            if !attempts.is_running(&standing.review_by(model)) {
+                planning.sign(model, Notice::CouldNotReview(&cause).on(change.id));
+            }
+        }
     }
 }
 
@@ -289,9 +324,7 @@ impl<'a> Standing<'a> {
         let mut keys = older.filter_map(|it| review_key(planning.tally, it));
         keys.any(|content| {
             let reviewer = name.clone();
-            attempts
-                .get(&ReviewId { content, reviewer })
-                .is_some_and(|it| it.is_running)
+            attempts.is_running(&ReviewId { content, reviewer })
         })
     }
 
@@ -318,10 +351,15 @@ impl<'a> Standing<'a> {
     }
 
     fn sign_rejections(&self, planning: &mut Planning<'_>) {
-        let (id, situation) = (self.change.id, planning.situation);
         for (name, reading) in &self.unsigned {
-            planning.sign_on_rejected(name, id, reading);
+            planning.sign_on_rejected(name, self.change.id, reading);
         }
+        self.remember_rejection(planning);
+    }
+
+    fn remember_rejection(&self, planning: &mut Planning<'_>) {
+        let id = self.change.id;
+        let situation = planning.situation;
         if situation.rejections.iter().all(|it| it.change != id) {
             planning.plan.rejections.push(Rejection {
                 change: id,
@@ -340,8 +378,7 @@ impl<'a> Standing<'a> {
         let mut absent = Vec::new();
         for name in &self.unread {
             let id = self.review_by(name);
-            let is_running = attempts.get(&id).is_some_and(|it| it.is_running);
-            if is_running || self.for_stand_in.contains(name) {
+            if attempts.is_running(&id) || self.for_stand_in.contains(name) {
                 continue;
             }
             if situation.paused.contains(name) {
@@ -407,7 +444,7 @@ impl<'a> Standing<'a> {
         let (mut ready, mut is_begun) = (Vec::new(), self.unread.len() < self.reviewers.len());
         for name in &self.unread {
             let id = self.review_by(name);
-            if attempts.get(&id).is_some_and(|it| it.is_running) {
+            if attempts.is_running(&id) {
                 is_begun = true;
                 continue;
             }

@@ -23,6 +23,8 @@ pub(crate) struct Roster {
     /// The reviewers that have a stand-in.
     pub with_stand_in: BTreeSet<MemberName>,
     pub hears_disputes: bool,
+    /// Whether the reviewers are the models of a team, whose other members test, approve and land.
+    pub reads_first: bool,
     /// The members that can run the command of a check.
     pub testers: BTreeMap<MemberName, Tester>,
     /// The tester of the main branch.
@@ -150,6 +152,8 @@ pub(crate) struct OpenChange {
     /// A change with that fingerprint which the owner does not want.
     pub repeats: Option<EntryId>,
     pub guard: Guard,
+    /// The models of a team that should read it now.
+    pub due_models: Vec<MemberName>,
     /// Whether it waits for members outside the panel alone.
     pub needs_outsider: bool,
     /// The remembered verdicts on its content.

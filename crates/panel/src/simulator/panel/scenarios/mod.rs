@@ -8,6 +8,7 @@ mod disputes;
 mod findings;
 mod guards;
 mod main_branch;
+mod models;
 mod queues;
 mod recovery;
 mod renewals;
