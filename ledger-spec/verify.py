@@ -95,9 +95,10 @@ from second_verifier.objects import Missing, Objects
 from second_verifier.patterns import covers, covers_ref
 from second_verifier.period import Receipt
 from second_verifier.starts import Book
+from second_verifier.trust import APPROVAL_NAME, is_trusted_path
 from second_verifier.walk import walk
 
-INTEGER, MANY, VERSIONS = range(2**53), 2**53, range(1, 6)
+INTEGER, MANY, VERSIONS = range(2**53), 2**53, range(1, 7)
 
 class Refused(Exception):
     """Bytes are not an entry, or a statement does not count: a code of reasons.md and a detail."""
@@ -252,18 +253,22 @@ FIRST_FORGE: dict[str, list[dict[str, str]]] = {"accounts": [], "branches": []}
 RULE = (None, {"by": (None, HOLDERS), "count": range(1, 2**53), "not_author": bool})
 APPROVAL = {"changes": RULE, "charter": RULE}
 FIRST_APPROVAL: dict[str, Any] = {"changes": None, "charter": None}
+TRUST = {"except": [path_pattern, 64], "trusted": [path_pattern, 64]}
+FIRST_TRUST: dict[str, list[str]] = {"except": [], "trusted": []}
 CHARTERS = (
     CHARTER,
     CHARTER | {"v": range(2, 3), "workflow": WORKFLOW},
     CHARTER | {"v": range(3, 4), "workflow": WORKFLOW, "policy": POLICY},
     CHARTER | {"v": range(4, 5), "workflow": WORKFLOW, "policy": POLICY, "forge": FORGE},
     CHARTER | {"v": range(5, 6), "workflow": WORKFLOW, "policy": POLICY, "forge": FORGE, "approval": APPROVAL},
+    CHARTER | {"v": range(6, 7), "workflow": WORKFLOW, "policy": POLICY, "forge": FORGE, "approval": APPROVAL, "trust": TRUST},
 )
 UPGRADES = {  # by the version of the base
     1: {"v": 2, "workflow": EMPTY_WORKFLOW},
     2: {"v": 3, "policy": FIRST_POLICY},
     3: {"v": 4, "forge": FIRST_FORGE},
     4: {"v": 5, "approval": FIRST_APPROVAL},
+    5: {"v": 6, "trust": FIRST_TRUST},
 }
 
 def is_zero(oid: str) -> bool:
@@ -339,6 +344,12 @@ def sound_forge(forge: dict[str, Any], members: list[str], protect: list[str]) -
         and not any(is_zero(item["start"]) for item in forge["branches"])
     )
 
+def may_have_trust(rules: dict[str, Any], members: list[dict[str, Any]], f: int, has_rule: bool) -> bool:
+    """Checks what a charter needs if it trusts a path: trust.md, section 1."""
+    names = [condition["name"] for condition in rules["requirements"] + rules["checks"]]
+    has_merge_check = any(is_merge_check(check, members, f, has_rule) for check in rules["checks"])
+    return has_rule and has_merge_check and len(names) <= 63 and APPROVAL_NAME not in names
+
 def charter(value: Any) -> bool:
     """Checks a charter: charter.md, sections 1 to 4."""
     if not fits(value, CHARTERS):
@@ -346,6 +357,7 @@ def charter(value: Any) -> bool:
     members, removed, rules = value["members"], value["removed"], value["rules"]
     policy = value.get("policy", FIRST_POLICY)
     approval = value.get("approval", FIRST_APPROVAL)
+    trust = value.get("trust", FIRST_TRUST)
     names, keys = ([m[word] for m in members + removed] for word in ("name", "key"))
     lists = [names[: len(members)], names[len(members) :], value["protect"], *(m["roles"] for m in members)]
     votes = Counter(m["domain"] for m in members if m["vote"])
@@ -354,7 +366,7 @@ def charter(value: Any) -> bool:
     conditions = rules["requirements"] + rules["checks"]
     lists += [[c["name"] for c in rules[word]] for word in ("requirements", "checks")]
     lists += [c[word] for c in conditions for word in ("paths", "refs")]
-    lists += [policy["lines_except"], policy["lists"]]
+    lists += [policy["lines_except"], policy["lists"], trust["except"], trust["trusted"]]
     return (
         len(names) == len(set(names)) == len(set(keys))
         and all(each == sorted(set(each)) for each in lists)  # Python compares texts as their UTF-8 bytes compare
@@ -365,6 +377,7 @@ def charter(value: Any) -> bool:
         and (rules["allow_concentrated_domains"] or max(votes.values()) <= max(f, 1))
         and sound_workflow(value.get("workflow", EMPTY_WORKFLOW), rules, members, f, approval["changes"] is not None)
         and sound_approval(approval, members, value.get("forge", FIRST_FORGE))
+        and (trust["trusted"] == [] or may_have_trust(rules, members, f, approval["changes"] is not None))
         and (policy["override"] is None or any(holds_override(m, policy) for m in members))
         and sound_forge(value.get("forge", FIRST_FORGE), names[: len(members)], value["protect"])
     )
@@ -651,6 +664,8 @@ class Charter:
         self.lines, self.asking = workflow["lines"], {step["name"] for step in workflow["steps"] if step["answer"]}
         self.policy: dict[str, Any] = body.get("policy", FIRST_POLICY)
         self.approval: dict[str, Any] = body.get("approval", FIRST_APPROVAL)
+        self.trust: dict[str, list[str]] = body.get("trust", FIRST_TRUST)
+        self.has_trust: bool = self.trust["trusted"] != []
         self.overriders = {m["name"] for m in body["members"] if holds_override(m, self.policy)}
         self.lineage: list[Charter] = [self, *(base.lineage if base else [])]
         self.keys = {m["name"]: m["key"] for m in body["members"]}
@@ -673,7 +688,7 @@ def scopes(charter: Charter) -> list:
     about = [[[c[word] for word in ("name", "charter", "paths", "refs")] for c in rules[k]] for k in ("requirements", "checks")]
     folds = charter.version >= 2 and any(c["paths"] for c in rules["requirements"] + rules["checks"])
     merging = [charter.policy["lines_except"], charter.policy["lists"]]
-    return [about, charter.lines, merging, charter.asking, folds]
+    return [about, charter.lines, merging, charter.asking, folds, charter.trust]
 
 class Slot(NamedTuple):
     """A subject (a ref, or "charter") with a base: deciding.md, section 2."""
@@ -1059,7 +1074,17 @@ class Ledger:
         if "question" in said:
             return []
         by_name = {c["name"]: c for c in rules["requirements"] + rules["checks"]}
-        return [by_name.get(name) for name in said["touches"]]
+        # Under a charter with trust, `approval` asks only for condition 1: trust.md, section 4.
+        return [by_name.get(name) for name in said["touches"] if not (charter.has_trust and name == APPROVAL_NAME)]
+
+    def is_exempt(self, charter: Charter, proposal: str) -> bool:
+        """Checks whether a proposal that is no batch meets condition 1 without approvals: trust.md, section 4."""
+        proposed = self.proposals[proposal]
+        if proposed.kind != "propose" or not charter.has_trust or scopes(charter) != scopes(proposed.charter):
+            return False
+        said = proposed.said
+        moves_a_branch = said["ref"].startswith("refs/heads/") and None not in (said["from"], said["to"])
+        return moves_a_branch and not said["rewrite"] and APPROVAL_NAME not in said["touches"]
 
     def carried(self, given: dict[str, list[Statement]], at: Statement, proposal: str) -> list[Statement]:
         """Returns the approvals or overrides that section 2, "Acceptance", means, by members of a vote's charter."""
@@ -1116,7 +1141,8 @@ class Ledger:
             return charter.body["rules"]["carry_over"] and checked and all(self.accepted(at, part, on_parts) for part in parts)
         asked = [c for c in self.touched(charter, proposal) if with_checks or c not in checks]
         overridden = any(said.member in charter.overriders for said in self.carried(self.overrides, at, proposal))
-        return same and (self.approved(at, proposal) or overridden) and all(self.satisfied(at, proposal, c) for c in asked)
+        meets_rule = self.approved(at, proposal) or overridden or self.is_exempt(charter, proposal)
+        return same and meets_rule and all(self.satisfied(at, proposal, c) for c in asked)
 
     def judge_vote(self, at: Statement, proposal: Statement) -> None:
         charter, slot, r, change = at.charter, proposal.slot, at.round, Slot("charter", at.charter.id)
@@ -1345,7 +1371,7 @@ class Clone:
         Does not go on to the parents of bytes that fail steps 1 to 8. Unless `whole` is true, an
         object that is missing or damaged only leaves out the entries that build on it.
         """
-        form = f"refs/quorum/{ledger.id[:16]}/(lane[2-5]?/{NAME}|remote[2-5]?/[^/]+/{NAME}|fork/{NAME}/{ID})"
+        form = f"refs/quorum/{ledger.id[:16]}/(lane[2-6]?/{NAME}|remote[2-6]?/[^/]+/{NAME}|fork/{NAME}/{ID})"
         ahead = [oid for ref, oid in self.refs.items() if re.fullmatch(form, ref)]
         entries: dict[str, Entry] = {}
         refused: dict[str, str] = {}
@@ -1551,6 +1577,9 @@ def is_compared(case: dict[str, Any]) -> bool:
 def is_covered(case: dict) -> bool:
     return case["versions"] == [v for v in (1, 2) if covers(case["pattern"].encode(), case["path"].encode(), folds=v >= 2)]
 
+def is_trusted_as_expected(case: dict[str, Any]) -> bool:
+    return bool(case["is_trusted"] == is_trusted_path(case["trusted"], case["except"], case["path"].encode()))
+
 def check_vectors(folders: list[str]) -> int:
     checked, differ = Counter(), 0
     for path in sorted(path for named in map(Path, folders) for path in ([named] if named.is_file() else named.rglob("*.json"))):
@@ -1570,6 +1599,8 @@ def check_vectors(folders: list[str]) -> int:
             kind, difference = "tables", [case for case in vector["moves"] if not is_compared(case)]
         elif "paths" in vector:
             kind, difference = "tables", [case for case in vector["paths"] if not is_covered(case)]
+        elif "trusted_paths" in vector:
+            kind, difference = "tables", [case for case in vector["trusted_paths"] if not is_trusted_as_expected(case)]
         else:
             continue
         checked[kind] += 1

@@ -10,6 +10,7 @@ from .merging import Conflict
 from .objects import Malformed, Missing, NoDigest, Objects
 from .renewals import Renewal, commits_of
 from .starts import Book
+from .trust import APPROVAL_NAME, must_list_approval
 
 if TYPE_CHECKING:
     from verify import Ledger, Statement
@@ -31,14 +32,18 @@ def has_its_fields(objects: Objects, ledger: Ledger, decision: Statement) -> boo
     change = Change(objects, old, new)
     base = None if said["base"] == decision.root else ledger.proposals[said["base"]].said
     continues = base is not None and base["to"] == said["from"]
-    if said["touches"] != touches(decision.charter, said["ref"], None if base and not continues else change.paths):
+    follows_gap = base is not None and not continues
+    names = touches(decision.charter, said["ref"], None if follows_gap else change.paths)
+    if must_list_approval(objects, ledger, decision, follows_gap):
+        names.append(APPROVAL_NAME)
+    if said["touches"] != sorted(names):
         return False
     previous = base["state"] if base and continues else Change(objects, None, old).digest
     return binds(decision, change, previous, objects.read(said["to"])[1] if new else b"")
 
 
 def has_its_commits(objects: Objects, ledger: Ledger, decision: Statement) -> bool:
-    """Checks the commit of a renewal, or those of a batch. The reviewers have read any other commit."""
+    """Checks the commit of a renewal, or those of a batch. The rules determine no other commit."""
     if not decision.said["renews"] and "carries" not in decision.said:
         return True
     earlier = [objects.commit(decision.said["from"])]

@@ -4,6 +4,7 @@ import re
 from collections import Counter
 
 LARGEST_FILE = 2**22
+EMPTY_LINES = {b"\n", b"\r\n"}
 
 
 def split_lines(content: bytes) -> list[bytes]:
@@ -42,7 +43,33 @@ def cut(file: list[bytes], anchors: set[bytes]) -> list[list[bytes]]:
     return pieces
 
 
-def merge_list(was: list[bytes], wanted: list[bytes], later: list[list[bytes]]) -> list[bytes] | None:
+def common_start(one: list[bytes], other: list[bytes]) -> int:
+    """Returns the number of lines with which two sequences both begin."""
+    length = 0
+    while length < min(len(one), len(other)) and one[length] == other[length]:
+        length += 1
+    return length
+
+
+def shares_a_line(x: list[bytes], ys: list[list[bytes]]) -> bool:
+    """Checks whether an insertion shares a line that is not empty with one of the others."""
+    lines = set(x) - EMPTY_LINES
+    return any(not lines.isdisjoint(y) for y in ys)
+
+
+def share_heading(x: list[bytes], ys: list[list[bytes]]) -> list[bytes] | None:
+    """Returns P X' Y' Q, or None if X cannot share a heading with Yk: merging.md, "Lists"."""
+    y = ys[-1]
+    start = common_start(x, y)
+    end = common_start(x[start:][::-1], y[start:][::-1])
+    own_x = x[start : len(x) - end]
+    own_y = y[start : len(y) - end]
+    if set(own_x) <= EMPTY_LINES or set(own_y) <= EMPTY_LINES or shares_a_line(own_x, ys):
+        return None
+    return x[:start] + own_x + own_y + x[len(x) - end :]
+
+
+def merge_list(was: list[bytes], wanted: list[bytes], later: list[list[bytes]], version: int) -> list[bytes] | None:
     """Keeps two insertions at one place: merging.md, "Lists". Returns None if it does not apply."""
     pieces = [wanted, *later]
     length = max(n for n in range(len(was) + 1) if all(piece[:n] == was[:n] for piece in pieces))
@@ -50,8 +77,10 @@ def merge_list(was: list[bytes], wanted: list[bytes], later: list[list[bytes]]) 
     x, *ys = insertions = [piece[length : length + max(len(piece) - len(was), 0)] for piece in pieces]
     if [a + inserted + b for inserted in insertions] != pieces or not b"".join(x).endswith(b"\n"):
         return None
-    shared = {line for y in ys for line in y if line in x}
-    return a + x + ys[-1] + b if shared <= {b"\n", b"\r\n"} else None
+    if not shares_a_line(x, ys):
+        return a + x + ys[-1] + b
+    joined = share_heading(x, ys) if version >= 6 else None
+    return None if joined is None else a + joined + b
 
 
 def merge_piece(pieces: list[list[bytes]], version: int, is_list: bool) -> list[bytes] | None:
@@ -61,7 +90,7 @@ def merge_piece(pieces: list[list[bytes]], version: int, is_list: bool) -> list[
         return later[-1]
     if all(piece == was for piece in later):
         return wanted
-    return merge_list(was, wanted, later) if is_list else None
+    return merge_list(was, wanted, later, version) if is_list else None
 
 
 def merge_lines(old: bytes, new: bytes, since: list[bytes], version: int, is_list: bool) -> bytes | None:
@@ -97,7 +126,7 @@ def edited_by_both(contents: list[bytes], is_list: bool) -> bool:
     for old, new, before, after in zip(*(cut(file, anchors) for file in files), strict=True):
         both_insert = is_list and only_inserts(old, new) and only_inserts(before, after)
         shared = (Counter(new) - Counter(old)) & (Counter(after) - Counter(before))
-        are_apart = both_insert and set(shared) <= {b"\n", b"\r\n"}
+        are_apart = both_insert and set(shared) <= EMPTY_LINES
         if new != old and after not in (before, new) and not are_apart:
             return True
     return False

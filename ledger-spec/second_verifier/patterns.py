@@ -19,23 +19,38 @@ def fold(name: bytes) -> bytes:
     return name if folded == name else fold(folded)
 
 
-def parts_match(parts: list[bytes], names: list[bytes], spell: Callable[[bytes], bytes]) -> bool:
-    """Checks whether the components of a pattern match a path, or one of its folders."""
-    if not parts or not names:
-        return not parts
+def parts_match(parts: list[bytes], names: list[bytes], spell: Callable[[bytes], bytes], whole: bool) -> bool:
+    """Checks whether the components of a pattern match a path. Unless `whole` is true, one of its folders is enough."""
+    if not parts:
+        return not (whole and names)
+    if not names:
+        return False
     if parts[0] == b"**":
-        return any(parts_match(parts[1:], names[skipped:], spell) for skipped in range(len(names)))
+        return any(parts_match(parts[1:], names[skipped:], spell, whole) for skipped in range(len(names)))
     form = re.escape(spell(parts[0])).replace(rb"\*", b".*").replace(rb"\?", b".")
-    return re.fullmatch(b"(?s)" + form, spell(names[0])) is not None and parts_match(parts[1:], names[1:], spell)
+    if re.fullmatch(b"(?s)" + form, spell(names[0])) is None:
+        return False
+    return parts_match(parts[1:], names[1:], spell, whole)
+
+
+def components(pattern: bytes) -> list[bytes]:
+    """Returns the components that a path must begin with, if the pattern covers it."""
+    parts = pattern.strip(b"/").split(b"/")
+    above = [] if b"/" in pattern.removesuffix(b"/") else [b"**"]
+    below = [b"*"] * ((parts[-1] == b"**") + pattern.endswith(b"/"))
+    return above + parts + below
 
 
 def covers(pattern: bytes, path: bytes, folds: bool) -> bool:
     """Checks whether a pattern covers a path, also after folding if `folds` is true."""
-    parts = pattern.strip(b"/").split(b"/")
-    above = [] if b"/" in pattern.removesuffix(b"/") else [b"**"]
-    below = [b"*"] * ((parts[-1] == b"**") + pattern.endswith(b"/"))
     spellings: list[Callable[[bytes], bytes]] = [bytes.lower, fold] if folds else [bytes.lower]
-    return any(parts_match(above + parts + below, path.split(b"/"), spell) for spell in spellings)
+    return any(parts_match(components(pattern), path.split(b"/"), spell, whole=False) for spell in spellings)
+
+
+def covers_strictly(pattern: bytes, path: bytes) -> bool:
+    """Checks whether a pattern of `trusted` covers a path: trust.md, section 2."""
+    covers_folders = pattern.endswith((b"/", b"**"))
+    return parts_match(components(pattern), path.split(b"/"), lambda name: name, whole=not covers_folders)
 
 
 def any_covers(patterns: list[str], path: bytes, folds: bool) -> bool:

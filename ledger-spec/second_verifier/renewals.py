@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from .change import Change, Record, records_between, touches
 from .merging import ChangedSince, Conflict, Merge, Rules
 from .objects import Commit, Objects
+from .trust import hides_approval
 
 if TYPE_CHECKING:
     from verify import Ledger, Statement
@@ -158,6 +159,8 @@ class Renewal:
         change = Change(self.objects, self.old, self.new)
         hides_steps = not set(touches(self.first.charter, said["ref"], change.paths)) <= set(said["touches"])
         if change.digest != said["change"] or (self.charter.version >= 5 and hides_steps):
+            return False
+        if hides_approval(self.objects, self.first):
             return False
         return commit.tree == self.tree(change)
 
