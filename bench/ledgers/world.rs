@@ -529,6 +529,7 @@ fn change(
         name: &name,
         from,
         to,
+        brings: &[],
     };
     let bound = compute_binding(&lab.tally, objects, proposed).unwrap();
     Statement::Propose(RefProposal {

@@ -34,7 +34,7 @@ def has_its_fields(objects: Objects, ledger: Ledger, decision: Statement) -> boo
     continues = base is not None and base["to"] == said["from"]
     follows_gap = base is not None and not continues
     names = touches(decision.charter, said["ref"], None if follows_gap else change.paths)
-    if must_list_approval(objects, ledger, decision, follows_gap):
+    if must_list_approval(objects, ledger, decision, continues):
         names.append(APPROVAL_NAME)
     if said["touches"] != sorted(names):
         return False

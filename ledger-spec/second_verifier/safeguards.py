@@ -25,8 +25,14 @@ def safeguards(charter: Charter) -> list[Any]:
     return [checks, second_people(charter), charter.overriders]
 
 
+def trusts_more(before: Charter, after: Charter) -> bool:
+    gains = set(after.trust["trusted"]) - set(before.trust["trusted"])
+    loses = set(before.trust["except"]) - set(after.trust["except"])
+    return bool(after.has_trust and (gains or loses))
+
+
 def changes_a_safeguard(before: Charter, after: Charter) -> bool:
-    return bool(second_people(before)) and safeguards(before) != safeguards(after)
+    return bool(second_people(before)) and (safeguards(before) != safeguards(after) or trusts_more(before, after))
 
 
 def lacks_second_person(before: Charter, consenting: set[str], in_force: Charter) -> bool:

@@ -35,14 +35,14 @@ def is_trusted_change(objects: Objects, charter: Charter, move: dict[str, Any]) 
     return bool(paths) and all(is_trusted_path(trust["trusted"], trust["except"], path) for path in paths)
 
 
-def must_list_approval(objects: Objects, ledger: Ledger, proposal: Statement, follows_gap: bool) -> bool:
+def must_list_approval(objects: Objects, ledger: Ledger, proposal: Statement, continues: bool) -> bool:
     """Checks whether trust adds the name `approval` to the `touches` of a proposal.
 
-    `follows_gap` says that its base is a proposal of the ref whose `to` differs from its `from`.
+    `continues` says that its base is a proposal of the ref whose `to` is its `from`.
     """
     if not proposal.charter.has_trust:
         return False
-    if follows_gap:
+    if not continues:
         return True
     firsts = proposal.said.get("carries") or [ledger.first(proposal.entry.id)]
     return not all(is_trusted_change(objects, proposal.charter, ledger.proposals[first].said) for first in firsts)

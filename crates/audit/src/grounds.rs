@@ -1,5 +1,5 @@
-//! What a decision rests on: the approvals that its charter asks for, or an override. Reads entries
-//! only.
+//! What a decision rests on: the approvals that its charter asks for, an override, or trusted paths.
+//! Reads entries only.
 
 use std::collections::BTreeSet;
 
@@ -20,13 +20,15 @@ pub struct Grounds {
     pub approved_by: BTreeSet<MemberName>,
     /// The members whose override the deciding votes knew.
     pub overriders: BTreeSet<MemberName>,
-    /// The members that approved an overridden change only after the deciding votes. They are no
-    /// `approvers`: otherwise later approvals could make an override look like a review.
+    /// Whether the change has needed no approval, because its paths are trusted.
+    pub trusted: bool,
+    /// The members that approved an overridden or trusted change only after the deciding votes. They are
+    /// no `approvers`: otherwise later approvals could make such a change look reviewed.
     pub late: BTreeSet<MemberName>,
 }
 
-/// Returns the grounds of a proposal under a charter. A batch has the overriders of any of its parts,
-/// and the approvers of all of them.
+/// Returns the grounds of a proposal under a charter. A batch has the overriders and the trust of any of
+/// its parts, and the approvers of all of them.
 pub fn grounds(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
     let parts = tally.parts_or_itself(id).into_iter();
     let each = parts.map(|part| grounds_of_change(tally, charter, part));
@@ -34,6 +36,7 @@ pub fn grounds(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
         approvers: &one.approvers & &other.approvers,
         approved_by: &one.approved_by & &other.approved_by,
         overriders: &one.overriders | &other.overriders,
+        trusted: one.trusted || other.trusted,
         late: &one.late & &other.late,
     });
     all.unwrap_or_default()
@@ -46,13 +49,18 @@ fn grounds_of_change(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
         ..Grounds::default()
     };
     let overrides = overrides(tally, charter, id);
-    if overrides.is_empty() {
+    // A renewal can be exempt although its first version, under an earlier charter, is not.
+    let decided = tally
+        .versions(id)
+        .find(|version| tally.is_decided(*version));
+    let is_exempt = tally.was_decided(id) && tally.is_exempt(charter, decided.unwrap_or(id));
+    if overrides.is_empty() && !is_exempt {
         return grounds;
     }
     let votes = DecidingVotes::of(tally, id);
     let known = overrides.into_iter().filter(|entry| votes.know(entry));
     grounds.overriders = known.map(|entry| entry.member.clone()).collect();
-    if grounds.overriders.is_empty() {
+    if grounds.overriders.is_empty() && !is_exempt {
         return grounds;
     }
     let (mut approving, mut in_time) = (BTreeSet::new(), BTreeSet::new());
@@ -67,6 +75,9 @@ fn grounds_of_change(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
     grounds.approvers.retain(|name| in_time.contains(name));
     grounds.late = &approving - &in_time;
     grounds.approved_by = &grounds.approved_by - &grounds.late;
+    let threshold = tally.approval_threshold(charter, id);
+    grounds.trusted = grounds.overriders.is_empty()
+        && !threshold.is_some_and(|threshold| threshold.is_met_by(&grounds.approvers));
     grounds
 }
 

@@ -1,6 +1,6 @@
 //! The kinds of notices, which are the comments that tools read, and the words that begin them.
 
-use git_quorum_core::consensus::EARLY_SUCCESS;
+use git_quorum_core::consensus::{EARLY_SUCCESS, NEEDS_APPROVAL};
 
 macro_rules! notice_kinds {
     ($($kind:ident $label:expr;)*) => {
@@ -31,6 +31,7 @@ notice_kinds! {
     CouldNotReview "could not review: ";
     CouldNotCheck "could not check ";
     EarlySuccess EARLY_SUCCESS;
+    NeedsApproval NEEDS_APPROVAL;
     HoldsApproval "holds its approval: ";
     Pause "pause reviewer: ";
     Resume "resume reviewer: ";

@@ -19,6 +19,7 @@ pub enum Safeguard {
     Checks,
     Approvers,
     Overriders,
+    Trust,
 }
 
 /// A charter that changes safeguards, and to which fewer than two people have consented.
@@ -123,6 +124,9 @@ pub(super) fn changed_safeguards(before: &Charter, after: &Charter) -> Vec<Safeg
     if overriders(before) != overriders(after) {
         changed.push(Safeguard::Overriders);
     }
+    if after.trust().is_wider_than(before.trust()) {
+        changed.push(Safeguard::Trust);
+    }
     changed
 }
 
@@ -150,7 +154,7 @@ pub fn command_without_consent<'a>(
 
 /// Returns whether no change of a protected ref can be decided without two people.
 pub fn demands_two_people(charter: &Charter) -> bool {
-    if !overriders(charter).is_empty() {
+    if !overriders(charter).is_empty() || !charter.trust().is_empty() {
         return false;
     }
     let threshold = charter.approval_of_changes();

@@ -274,6 +274,8 @@ pub enum RuleChange {
     ConcentratedDomains,
     SplitDomain,
     MoreMerges,
+    /// More changes land without an approval. These are all patterns that are trusted now.
+    MoreTrust(Vec<PathPattern>),
     /// Lines are merged from now on. No valid charter does that without a check of each merge.
     LinesBegin,
     Unprotects(RefPattern),
@@ -291,7 +293,10 @@ pub enum RuleChange {
 impl RuleChange {
     /// Returns whether an approval rule, a requirement or a check protects less.
     pub fn weakens_a_rule(&self) -> bool {
-        matches!(self, Self::Rule(_) | Self::Approval(_) | Self::People(_)) && self.protects_less()
+        matches!(
+            self,
+            Self::Rule(_) | Self::Approval(_) | Self::People(_) | Self::MoreTrust(_)
+        ) && self.protects_less()
     }
 
     /// Returns whether a person should look at it. Otherwise it is a part of ordinary life.
@@ -388,6 +393,9 @@ fn rule_changes_between(before: &Charter, after: &Charter) -> Vec<RuleChange> {
         changes.push(RuleChange::SplitDomain);
     }
     changes.extend(more_merges(before, after));
+    if after.trust().is_wider_than(before.trust()) {
+        changes.push(RuleChange::MoreTrust(after.trust().trusted.clone()));
+    }
     for pattern in before.protected() {
         let mut kept = after.protected().iter();
         if !kept.any(|it| it.matches(pattern.as_str())) {

@@ -30,6 +30,15 @@ pub enum Merging {
     EqualEdits,
     /// Equal edits, and insertions at one place: both stay, the change's first.
     List,
+    /// The same, and lines with which two insertions both begin or end are taken once.
+    ListWithHeadings,
+}
+
+impl Merging {
+    /// Returns whether two insertions at one place both stay.
+    pub fn is_list(self) -> bool {
+        matches!(self, Self::List | Self::ListWithHeadings)
+    }
 }
 
 /// Returns whether a file can be merged: it has no NUL byte, and is small enough.
@@ -78,8 +87,8 @@ pub fn merge_as(
             merged.extend_from_slice(now);
         } else if now == before && earlier.iter().all(|piece| piece == before) {
             merged.extend_from_slice(changed);
-        } else if merging == Merging::List
-            && let Some(both) = both_insertions(before, changed, now, earlier)
+        } else if merging.is_list()
+            && let Some(both) = both_insertions(merging, before, changed, now, earlier)
         {
             merged.extend(both);
         } else {
@@ -110,7 +119,7 @@ pub fn edited_by_both(merging: Merging, mut files @ [old, ..]: [&[u8]; 4]) -> Ve
     for anchor in anchors(old, &files).into_iter().chain([&[][..]]) {
         let [old, new, before, after] = files.each_mut().map(|rest| take_piece(rest, anchor));
         let end = line + lines(new).count();
-        let both_insert = merging == Merging::List && insert_apart([old, new, before, after]);
+        let both_insert = merging.is_list() && insert_apart([old, new, before, after]);
         if old != new && before != after && after != new && !both_insert {
             conflicts.push(Conflict { lines: line..end });
         }
@@ -124,9 +133,15 @@ fn insert_apart([old, new, before, after]: [&[u8]; 4]) -> bool {
     let (Some(own), Some(other)) = (inserted_run(old, new), inserted_run(before, after)) else {
         return false;
     };
-    // Such a line would come twice, or come back after a revert.
+    !repeats_line(own, &[other])
+}
+
+/// Returns whether an insertion has a line of another one, apart from empty lines. Such a line would
+/// come twice, or come back after a revert.
+fn repeats_line(own: &[u8], others: &[&[u8]]) -> bool {
     let own_lines = filled_lines(own);
-    !lines(other).any(|line| own_lines.contains(line))
+    let mut other_lines = others.iter().flat_map(|other| lines(other));
+    other_lines.any(|line| own_lines.contains(line))
 }
 
 /// Returns the one run of whole lines that `after` has more than `before`. Returns `None` if they
@@ -177,6 +192,7 @@ pub fn added<'a>(before: &[u8], after: &'a [u8]) -> Vec<&'a [u8]> {
 /// Returns a piece with the insertion of the change, and after it that of the decisions since.
 /// Returns `None` unless all of them only insert into `before`, at one place.
 fn both_insertions(
+    merging: Merging,
     before: &[u8],
     changed: &[u8],
     now: &[u8],
@@ -193,15 +209,37 @@ fn both_insertions(
     if !own.ends_with(b"\n") {
         return None;
     }
-    let own_lines = filled_lines(own);
+    let mut others = Vec::new();
     for piece in later() {
-        // Such a line would come twice, or come back after a revert.
-        let is_known = lines(insertion(piece, head, tail)?).any(|line| own_lines.contains(line));
-        if is_known && !Mutation::NewListLines.is_active() {
-            return None;
-        }
+        others.push(insertion(piece, head, tail)?);
     }
-    Some([head, own, insertion(now, head, tail)?, tail].concat())
+    let latest = *others.last()?;
+    if !repeats_line(own, &others) || Mutation::NewListLines.is_active() {
+        return Some([head, own, latest, tail].concat());
+    }
+    if merging != Merging::ListWithHeadings {
+        return None;
+    }
+    // Take "Heading, own entry, empty line" and "Heading, their entry, empty line". The own entry goes
+    // into the latest insertion, right after the heading.
+    let (heading, their_rest) = latest.split_at(common_start(own, latest));
+    let own_rest = own.strip_prefix(heading)?;
+    let ending = common_end(own_rest, their_rest);
+    let own_entry = own_rest.get(..own_rest.len() - ending)?;
+    let their_entry = their_rest.get(..their_rest.len() - ending)?;
+    let has_two_entries =
+        !filled_lines(own_entry).is_empty() && !filled_lines(their_entry).is_empty();
+    if !has_two_entries || repeats_line(own_entry, &others) {
+        return None;
+    }
+    Some([head, heading, own_entry, their_rest, tail].concat())
+}
+
+/// Returns the bytes of the lines with which two pieces both end.
+fn common_end(one: &[u8], other: &[u8]) -> usize {
+    let pairs = lines(one).rev().zip(lines(other).rev());
+    let equal = pairs.take_while(|(a, b)| a == b);
+    equal.map(|(line, _)| line.len()).sum()
 }
 
 /// Returns the bytes of the lines with which two pieces both begin.
@@ -243,7 +281,7 @@ fn count_lines(file: &[u8]) -> HashMap<&[u8], usize> {
     counts
 }
 
-fn lines(file: &[u8]) -> impl Iterator<Item = &[u8]> {
+fn lines(file: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
     file.split_inclusive(|byte| *byte == b'\n')
 }
 

@@ -114,6 +114,24 @@ pub enum LaterMutation {
     LowerChangeFirst,
     /// No other change may have edited a stacked proposal's pieces before its lower change landed.
     EditsOfOthers,
+    /// A pattern of `trusted` matches only whole paths, in its own case.
+    StrictTrust,
+    /// A pattern of `except` also covers folded paths.
+    FoldedExceptions,
+    /// A proposal is exempt only under a charter that trusts the paths which its own charter trusts.
+    SameTrust,
+    /// A trusted change is one commit, whose only parent is `from`.
+    OneTrustedCommit,
+    /// A trusted change has a changed file.
+    TrustedFile,
+    /// Only a move of an existing branch can be a trusted change, or exempt.
+    TrustedBranch,
+    /// Only a proposal that starts from the value of its base can be exempt.
+    TrustedBase,
+    /// A first version that is renewed or carried must name the approval rule if it needs it.
+    HiddenRule,
+    /// A voter compares an exempt proposal with its objects.
+    ComparingExempt,
 }
 
 impl Mutation {
@@ -133,7 +151,7 @@ impl LaterMutation {
     }
 
     /// Returns whether a test has switched the rule off on this thread.
-    pub(crate) fn is_active(self) -> bool {
+    pub fn is_active(self) -> bool {
         is_active(self.bit())
     }
 }

@@ -1,15 +1,12 @@
 //! Members without a vote: approvers (ADR 0055), authors, and the models that read first (ADR 0085).
 
-use git_quorum_core::charter::{Charter, Condition, Holders, Member, MemberKind, MemberName};
+use git_quorum_core::charter::{Charter, Condition, Member, MemberKind, MemberName};
 
 /// The role of approvers, and the name of the requirement that asks for one of them.
 pub(crate) const APPROVER: &str = "approver";
 
-/// The role of models. No rule names it, so it gives them no say.
-pub const READS_FIRST: &str = "reads-first";
-
-/// Returns whether a member is a person without a vote, who approves all changes: by a role that
-/// each of them needs, or in place of the quorum.
+/// Returns whether a member is a person without a vote, whom the charter asks for approvals: in place
+/// of the quorum, by a role that each change needs, or as an approver for some changes.
 pub(crate) fn is_approver(charter: &Charter, name: &MemberName) -> bool {
     let Some(member) = charter.member(name) else {
         return false;
@@ -18,7 +15,7 @@ pub(crate) fn is_approver(charter: &Charter, name: &MemberName) -> bool {
     !member.vote
         && member.kind == MemberKind::Human
         && (charter.approval_of_changes().is_held_by(member)
-            || requirements.any(|it| asks_for_approver(it) && it.by.include(member)))
+            || requirements.any(|requirement| asks_approver(requirement, member)))
 }
 
 /// Returns whether the charter never asks a member for a vote, an approval or a check.
@@ -36,11 +33,7 @@ pub fn only_proposes(charter: &Charter, name: &MemberName) -> bool {
 
 /// Returns whether a member is a program without a vote that reads changes before the others do.
 pub fn is_model(charter: &Charter, name: &MemberName) -> bool {
-    charter.member(name).is_some_and(|member| {
-        !member.vote
-            && member.kind != MemberKind::Human
-            && member.roles.iter().any(|role| role.as_str() == READS_FIRST)
-    })
+    charter.member(name).is_some_and(Member::is_model)
 }
 
 /// Returns the models of a charter.
@@ -83,9 +76,7 @@ pub fn approvers(charter: &Charter) -> Vec<&MemberName> {
     names.filter(|it| is_approver(charter, it)).collect()
 }
 
-fn asks_for_approver(requirement: &Condition) -> bool {
-    matches!(&requirement.by, Holders::Role(role) if role.as_str() == APPROVER)
-        && !requirement.charter
-        && requirement.paths.is_empty()
-        && requirement.refs.is_empty()
+fn asks_approver(requirement: &Condition, member: &Member) -> bool {
+    let has_role = member.roles.iter().any(|role| role.as_str() == APPROVER);
+    has_role && !requirement.charter && requirement.by.include(member)
 }

@@ -368,6 +368,7 @@ impl Site {
             name: &name,
             from,
             to,
+            brings: &[],
         };
         let bound = compute_binding(tally, &objects, proposed).unwrap();
         Statement::Propose(RefProposal {

@@ -199,7 +199,9 @@ fn whole_charter(repo: &Repo, args: &InitArgs) -> std::result::Result<Charter, F
     if let Some(asked) = args.format
         && asked < charter.version()
     {
-        let lacking = if charter.version().has_approval {
+        let lacking = if !charter.trust().is_empty() {
+            "trusted paths"
+        } else if charter.version().has_approval {
             "rules for approvals"
         } else if charter.version().has_forge {
             "forge branches or accounts"

@@ -158,6 +158,7 @@ impl<'a> Honest<'a> {
             name: &old.name,
             from: Some(self.from),
             to: Some(to),
+            brings: &[],
         };
         let bound = compute_binding(tally, self.loaded.objects(), proposed).unwrap();
         RefProposal {

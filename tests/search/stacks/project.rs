@@ -148,6 +148,7 @@ impl Project {
             name: &main_branch(),
             from: Some(from),
             to: Some(to),
+            brings: &[],
         };
         let binding = compute_binding(&self.lab.tally, &self.objects, proposed).unwrap();
         RefProposal {

@@ -101,7 +101,8 @@ impl ApprovalRule {
         }
     }
 
-    pub(super) fn is_held_by(&self, member: &Member) -> bool {
+    /// Returns whether the member is among those who approve.
+    pub fn is_held_by(&self, member: &Member) -> bool {
         match &self.by {
             Some(holders) => holders.include(member),
             None => member.vote,

@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::domains::{concentrated_domain, most_votes};
+use super::workflow::tests_every_merge;
 use super::{
     Approval, ApprovalError, CharterRules, Condition, ConditionName, DomainName, Forge, ForgeError,
-    Member, MemberName, Policy, PolicyError, RefPattern, Removal, Threshold, Version, Workflow,
-    WorkflowError, limits,
+    Member, MemberName, Policy, PolicyError, RefPattern, Removal, Threshold, TrustError,
+    TrustedPaths, Version, Workflow, WorkflowError, limits,
 };
 
 /// The fields of a charter as JSON has them, not checked yet.
@@ -25,6 +26,8 @@ pub(super) struct RawCharter {
     pub(super) protect: Vec<RefPattern>,
     pub(super) removed: Vec<Removal>,
     pub(super) rules: CharterRules,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) trust: Option<TrustedPaths>,
     pub(super) v: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) workflow: Option<Workflow>,
@@ -135,7 +138,40 @@ impl RawCharter {
         self.check_forge(version).map_err(PolicyError::from)?;
         self.check_conditions(threshold)?;
         self.check_workflow(version, threshold)?;
+        self.check_trust(version, threshold)
+            .map_err(PolicyError::from)?;
         Ok(threshold)
+    }
+
+    fn check_trust(&self, version: Version, threshold: Threshold) -> Result<(), TrustError> {
+        match (&self.trust, version.has_trust) {
+            (Some(_), false) => Err(TrustError::NeedsUpgrade),
+            (None, false) => Ok(()),
+            (Some(trust), true) if trust.is_well_formed() && trust.is_empty() => Ok(()),
+            (Some(trust), true) if trust.is_well_formed() => self.check_may_trust(threshold),
+            (_, true) => Err(TrustError::Form),
+        }
+    }
+
+    fn check_may_trust(&self, threshold: Threshold) -> Result<(), TrustError> {
+        if !self.has_rule_for_changes() {
+            return Err(TrustError::NoRule);
+        }
+        let mut checks = self.rules.checks.iter();
+        if !checks.any(|check| tests_every_merge(check, &self.members, threshold)) {
+            return Err(TrustError::NoCheck(threshold.f + 1));
+        }
+        let names = Vec::from_iter(self.rules.conditions().map(|condition| &condition.name));
+        if names.len() >= limits::CONDITIONS || names.contains(&&TrustedPaths::name_of_rule()) {
+            return Err(TrustError::NoNameForRule);
+        }
+        Ok(())
+    }
+
+    fn has_rule_for_changes(&self) -> bool {
+        self.approval
+            .as_ref()
+            .is_some_and(|approval| approval.changes.is_some())
     }
 
     fn check_approval(&self, version: Version) -> Result<(), ApprovalError> {
@@ -166,10 +202,7 @@ impl RawCharter {
     }
 
     fn check_workflow(&self, version: Version, threshold: Threshold) -> Result<(), WorkflowError> {
-        let has_rule = self
-            .approval
-            .as_ref()
-            .is_some_and(|it| it.changes.is_some());
+        let has_rule = self.has_rule_for_changes();
         match (&self.workflow, version.has_workflow) {
             (Some(workflow), true) => {
                 workflow.validate(&self.rules, &self.members, threshold, has_rule)

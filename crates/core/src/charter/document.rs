@@ -12,9 +12,10 @@ use super::pattern_set::covers_any;
 use super::{
     Approval, CharterError, CharterRules, CheckName, Condition, ConditionName, DomainLoad,
     FORMAT_VERSION, Forge, Member, MemberName, Policy, RefName, RefPattern, Removal, Threshold,
-    Version, Workflow,
+    TrustedPaths, Version, Workflow,
 };
 use crate::lines::Merging;
+use crate::mutation::LaterMutation;
 
 /// A charter: members, protected refs and rules.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -55,6 +56,7 @@ impl TryFrom<RawCharter> for Charter {
             members: raw.members,
             policy: Policy {
                 approval: raw.approval.unwrap_or_default(),
+                trust: raw.trust.unwrap_or_default(),
                 ..raw.policy.unwrap_or_default()
             },
             protect: raw.protect,
@@ -71,6 +73,8 @@ impl From<Charter> for RawCharter {
     fn from(mut charter: Charter) -> Self {
         let approval = std::mem::take(&mut charter.policy.approval);
         let has_approval = charter.version.has_approval || !approval.is_quorum();
+        let trust = std::mem::take(&mut charter.policy.trust);
+        let has_trust = charter.version.has_trust || trust != TrustedPaths::default();
         let has_workflow = charter.version.has_workflow || charter.workflow != Workflow::default();
         let has_policy = charter.version.has_policy || charter.policy != Policy::default();
         let has_forge = charter.version.has_forge || charter.forge != Forge::default();
@@ -82,6 +86,7 @@ impl From<Charter> for RawCharter {
             protect: charter.protect,
             removed: charter.removed,
             rules: charter.rules,
+            trust: has_trust.then_some(trust),
             v: charter.version.number,
             workflow: has_workflow.then_some(charter.workflow),
         }
@@ -185,6 +190,11 @@ impl Charter {
         &self.policy
     }
 
+    /// Returns the trusted paths. There are none if the format version has none.
+    pub fn trust(&self) -> &TrustedPaths {
+        &self.policy.trust
+    }
+
     /// Returns the forge branches and accounts. There are none if the format version has none.
     pub fn forge(&self) -> &Forge {
         &self.forge
@@ -229,7 +239,11 @@ impl Charter {
         if is_excepted || !self.workflow.merges_lines_of(path) {
             None
         } else if lists.iter().any(|pattern| pattern.covers(path)) {
-            Some(Merging::List)
+            Some(if self.version.merges_headings {
+                Merging::ListWithHeadings
+            } else {
+                Merging::List
+            })
         } else if self.version.merges_equal_edits {
             Some(Merging::EqualEdits)
         } else {
@@ -340,6 +354,7 @@ impl Charter {
             && self.workflow.lines == other.workflow.lines
             && self.policy.lines_except == other.policy.lines_except
             && self.policy.lists == other.policy.lists
+            && (self.policy.trust == other.policy.trust || LaterMutation::SameTrust.is_active())
             && self
                 .workflow
                 .asking_for_answer()
@@ -368,6 +383,7 @@ type StoredCharter = (
     Option<Policy>,
     Option<Forge>,
     Option<Approval>,
+    Option<TrustedPaths>,
 );
 
 impl Serialize for Charter {
@@ -386,6 +402,7 @@ impl Serialize for Charter {
             raw.policy,
             raw.forge,
             raw.approval,
+            raw.trust,
         );
         stored.serialize(serializer)
     }
@@ -396,7 +413,7 @@ impl<'de> Deserialize<'de> for Charter {
         let raw = if deserializer.is_human_readable() {
             RawCharter::deserialize(deserializer)?
         } else {
-            let (members, protect, removed, rules, v, workflow, policy, forge, approval) =
+            let (members, protect, removed, rules, v, workflow, policy, forge, approval, trust) =
                 StoredCharter::deserialize(deserializer)?;
             RawCharter {
                 approval,
@@ -406,6 +423,7 @@ impl<'de> Deserialize<'de> for Charter {
                 protect,
                 removed,
                 rules,
+                trust,
                 v,
                 workflow,
             }

@@ -5,6 +5,9 @@ use serde::{Deserialize, Serialize};
 use super::{DomainName, MemberName, PublicKey, RoleName};
 use crate::id::EntryId;
 
+/// The role of models. No verdict reads it.
+pub const READS_FIRST: &str = "reads-first";
+
 /// The kind of a member. The charter declares it, and nothing proves it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "schemars", derive(schemars::JsonSchema))]
@@ -35,6 +38,16 @@ pub struct Member {
     pub roles: Vec<RoleName>,
     /// Whether the member's approvals and votes count.
     pub vote: bool,
+}
+
+impl Member {
+    /// Returns whether it is a program without a vote that reads changes before the others do
+    /// (`ledger-spec/duties.md`, "A model reads first").
+    pub fn is_model(&self) -> bool {
+        !self.vote
+            && self.kind != MemberKind::Human
+            && self.roles.iter().any(|role| role.as_str() == READS_FIRST)
+    }
 }
 
 /// A former member. Neither its name nor its key can be used again.

@@ -25,6 +25,7 @@ mod succession;
 mod tests;
 mod text;
 mod threshold;
+mod trust;
 mod version;
 mod workflow;
 
@@ -37,7 +38,7 @@ pub use document::{Charter, ProposedCharter};
 pub use domains::DomainLoad;
 pub use forge::{AccountId, Forge, ForgeAccount, ForgeBranch, ForgeError};
 pub use key::{KeyError, PublicKey};
-pub use member::{Member, MemberKind, Removal};
+pub use member::{Member, MemberKind, READS_FIRST, Removal};
 pub use name::{
     CheckName, ConditionName, DomainName, MemberName, NameError, QuestionSlug, RoleName,
 };
@@ -49,6 +50,7 @@ pub use rules::CharterRules;
 pub use succession::SuccessionError;
 pub(crate) use text::parsed;
 pub use threshold::Threshold;
+pub use trust::{TrustError, TrustedPaths};
 pub use version::Version;
 pub use workflow::{Step, Workflow, WorkflowError};
 

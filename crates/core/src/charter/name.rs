@@ -42,6 +42,12 @@ pub enum NameError {
 }
 
 impl MemberName {
+    /// Returns a name that the format itself defines.
+    pub(super) fn from_static(name: &'static str) -> Self {
+        debug_assert_eq!(check_name(name), Ok(()));
+        Self(name.into())
+    }
+
     /// Returns the name as text.
     pub fn as_str(&self) -> &str {
         &self.0

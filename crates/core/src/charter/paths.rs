@@ -92,6 +92,22 @@ impl PathPattern {
         parts_match(&self.parts, &components(path))
     }
 
+    /// Returns whether the pattern matches the whole path, with each letter in the same case. So
+    /// `*.md` covers neither `a.MD` nor `a.md/b.py` (`ledger-spec/trust.md`, section 2).
+    pub fn covers_strictly(&self, path: &[u8]) -> bool {
+        let parts = match self.parts.split_last() {
+            // The last part only stands for what a directory of that name would contain.
+            Some((_, named)) if !self.text.ends_with('/') => named,
+            _ => &self.parts,
+        };
+        wildcard(
+            parts,
+            &components(path),
+            |part| *part == Part::AnyDepth,
+            |part, name| part.matches(name, u8::eq),
+        )
+    }
+
     pub(super) fn parts(&self) -> &[Part] {
         &self.parts
     }
@@ -111,7 +127,7 @@ pub(super) fn parts_match(parts: &[Part], components: &[impl AsRef<[u8]>]) -> bo
         parts,
         components,
         |part| *part == Part::AnyDepth,
-        |part, name| part.matches(name.as_ref()),
+        |part, name| part.matches(name.as_ref(), u8::eq_ignore_ascii_case),
     )
 }
 
@@ -128,14 +144,14 @@ impl Part {
         }
     }
 
-    fn matches(&self, name: &[u8]) -> bool {
+    fn matches(&self, name: &[u8], is_same: impl Fn(&u8, &u8) -> bool) -> bool {
         match self {
             Part::AnyDepth => true,
             Part::Name(pattern) => wildcard(
                 pattern,
                 name,
                 |byte| *byte == b'*',
-                |wanted, byte| *wanted == b'?' || wanted.eq_ignore_ascii_case(byte),
+                |wanted, byte| *wanted == b'?' || is_same(wanted, byte),
             ),
         }
     }

@@ -3,7 +3,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Approval, ApprovalError, ForgeError, Holders, Member, PathPattern, Version, limits};
+use super::{
+    Approval, ApprovalError, ForgeError, Holders, Member, PathPattern, TrustError, TrustedPaths,
+    Version, limits,
+};
 
 /// How changes land, and who can stop them. The default is what format versions 1 and 2 do.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +28,9 @@ pub struct Policy {
     /// The members whose override replaces the approvals of a quorum. `None` if nobody's does.
     #[serde(rename = "override")]
     pub overriders: Option<Holders>,
+    /// The paths whose changes need no approval. In a charter's JSON this is a field of its own too.
+    #[serde(skip)]
+    pub trust: TrustedPaths,
 }
 
 /// The shape of the history of protected branches.
@@ -63,6 +69,9 @@ pub enum PolicyError {
     /// The approval rules are refused.
     #[error(transparent)]
     Approval(#[from] ApprovalError),
+    /// The trusted paths are refused.
+    #[error(transparent)]
+    Trust(#[from] TrustError),
 }
 
 impl Policy {
@@ -74,7 +83,9 @@ impl Policy {
 
     /// Returns the lowest format version that can hold this policy.
     pub fn least_version(&self) -> Version {
-        if !self.approval.is_quorum() {
+        if self.trust != TrustedPaths::default() {
+            Version::SIX
+        } else if !self.approval.is_quorum() {
             Version::FIVE
         } else if *self != Self::default() {
             Version::THREE

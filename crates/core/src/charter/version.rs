@@ -34,6 +34,10 @@ pub struct Version {
     pub has_approval: bool,
     /// Whether a proposal may build on one that is not decided.
     pub has_stacks: bool,
+    /// Whether a charter can name paths whose changes need no approval.
+    pub has_trust: bool,
+    /// Whether two insertions into a list may begin or end with the same lines.
+    pub merges_headings: bool,
 }
 
 impl Version {
@@ -53,6 +57,8 @@ impl Version {
         has_forge: false,
         has_approval: false,
         has_stacks: false,
+        has_trust: false,
+        merges_headings: false,
     };
 
     /// The version that merges lines.
@@ -92,14 +98,29 @@ impl Version {
         ..Self::FOUR
     };
 
+    /// The version with trusted paths.
+    pub const SIX: Self = Self {
+        number: 6,
+        has_trust: true,
+        merges_headings: true,
+        ..Self::FIVE
+    };
+
     /// The version of new ledgers whose charter needs no later one.
     pub const LATEST: Self = Self::TWO;
 
     /// The highest version that this program knows.
-    pub const HIGHEST: Self = Self::FIVE;
+    pub const HIGHEST: Self = Self::SIX;
 
     /// All versions that this program knows, the oldest first.
-    pub const KNOWN: &[Self] = &[Self::ONE, Self::TWO, Self::THREE, Self::FOUR, Self::FIVE];
+    pub const KNOWN: &[Self] = &[
+        Self::ONE,
+        Self::TWO,
+        Self::THREE,
+        Self::FOUR,
+        Self::FIVE,
+        Self::SIX,
+    ];
 
     /// Returns the version with this number. Returns `None` if this program does not know it.
     pub fn of(number: u64) -> Option<Self> {

@@ -183,7 +183,11 @@ fn check_names(names: &[ConditionName], rules: &CharterRules) -> Result<(), Work
 }
 
 /// Returns whether a check looks at every merge, and f voters cannot pass it.
-fn tests_every_merge(check: &Condition, members: &[Member], threshold: Threshold) -> bool {
+pub(super) fn tests_every_merge(
+    check: &Condition,
+    members: &[Member],
+    threshold: Threshold,
+) -> bool {
     let covers_every_path =
         check.paths.is_empty() || check.paths.iter().any(|path| path.as_str() == "**");
     let a_holder_votes = members

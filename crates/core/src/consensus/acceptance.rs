@@ -10,7 +10,9 @@ use super::casts::Casts;
 use super::stances::Support;
 use super::tally::{Proposal, Tally};
 use super::weakened::version_unless_mutated;
-use crate::charter::{ApprovalThreshold, Charter, CheckName, Condition, Member, MemberName};
+use crate::charter::{
+    ApprovalThreshold, Charter, CheckName, Condition, Member, MemberName, TrustedPaths,
+};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{CharterNode, Content, Place};
 use crate::mutation::LaterMutation;
@@ -186,6 +188,11 @@ impl<'a> Conditions<'a> {
 
     /// Returns whether a proposal that is no batch meets condition 1 of acceptance.
     pub(super) fn is_approved(&self, at: Option<Place>) -> bool {
+        self.has_approvals(at) || self.is_exempt()
+    }
+
+    /// Returns whether it meets that condition by approvals or by an override.
+    pub(super) fn has_approvals(&self, at: Option<Place>) -> bool {
         self.threshold().is_met_by(self.approvers(at))
             || !self.overrides(at).is_empty()
             || (LaterMutation::ApprovalRule.is_active() && self.has_quorum_of_voters())
@@ -319,7 +326,7 @@ impl<'a> Conditions<'a> {
         parts.iter().all(Self::can_be_met) && (!self.checks_batches() || self.has_same_scopes())
     }
 
-    fn has_same_scopes(&self) -> bool {
+    pub(super) fn has_same_scopes(&self) -> bool {
         if self.proposal.charter == self.charter {
             return true;
         }
@@ -441,10 +448,12 @@ impl<'a> Conditions<'a> {
     /// lacks one of them: nobody can satisfy that one.
     fn touched(&self) -> Option<Vec<Touched<'a>>> {
         let known = self.known_touched();
-        match self.tally.content(self.proposal) {
-            Content::Ref(change) if known.len() < change.touches.len() => None,
-            _ => Some(known),
-        }
+        let Content::Ref(change) = self.tally.content(self.proposal) else {
+            return Some(known);
+        };
+        let names_rule = !self.electorate.trust().is_empty()
+            && change.touches.contains(&TrustedPaths::name_of_rule());
+        (known.len() + usize::from(names_rule) == change.touches.len()).then_some(known)
     }
 
     /// Returns the requirements and checks of the charter that the proposal touches, by name.

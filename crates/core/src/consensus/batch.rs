@@ -11,7 +11,7 @@ use super::tally::{Proposal, Tally};
 use crate::charter::{Charter, MemberName};
 use crate::id::EntryId;
 use crate::ledger::{Place, RefProposal, Round};
-use crate::mutation::Mutation;
+use crate::mutation::{LaterMutation, Mutation};
 
 impl Tally {
     /// Returns the parts of a batch, sorted. The list is empty for every other proposal.
@@ -81,14 +81,16 @@ impl Tally {
         parts
     }
 
-    /// Returns the renewals and batches in open slots. Nobody has to approve them, so a tool looks
-    /// at their objects before it votes.
+    /// Returns the renewals, batches and exempt proposals in open slots. Nobody has to approve them, so
+    /// a tool looks at their objects before it votes.
     pub fn unreviewed(&self) -> Vec<EntryId> {
         let mut unreviewed = Vec::new();
         for slot in self.next_ref_slots() {
             for rival in self.rivals(&slot) {
                 let change = self.content(rival).as_ref_change();
-                if change.is_some_and(RefProposal::is_renewal_or_batch) {
+                let is_exempt = self.is_exempt(self.charter_in_force(), rival.id)
+                    && !LaterMutation::ComparingExempt.is_active();
+                if is_exempt || change.is_some_and(RefProposal::is_renewal_or_batch) {
                     unreviewed.push(rival.id);
                 }
             }

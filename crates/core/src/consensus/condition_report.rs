@@ -25,6 +25,9 @@ pub struct ConditionReport {
     pub taken_back: BTreeSet<MemberName>,
     /// Whether the condition is satisfied.
     pub satisfied: bool,
+    /// Whether the approval rule is satisfied only because all changed paths are trusted. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub trusted: bool,
     /// The holders of a check whose run has succeeded early. That is no pass, so they run it again
     /// after the approvals.
     #[serde(skip)]
@@ -69,6 +72,7 @@ impl Conditions<'_> {
         let by = owned(self.approvers(None));
         let members = by.iter().filter_map(|it| self.electorate.member(it));
         let groups = BTreeSet::from_iter(members.map(|it| threshold.group_of(it)));
+        let trusted = self.relies_on_trust();
         let mut missing = BTreeSet::new();
         for member in self.electorate.members() {
             let may_help = self.counts_for_threshold(member)
@@ -84,7 +88,8 @@ impl Conditions<'_> {
             needed: threshold.needed(),
             missing,
             taken_back: &owned(self.ever_given().approvers(None)) - &by,
-            satisfied: threshold.is_met_by(&by) || !self.overrides(None).is_empty(),
+            satisfied: threshold.is_met_by(&by) || !self.overrides(None).is_empty() || trusted,
+            trusted,
             by,
             succeeded_early: BTreeSet::new(),
             awaits_approvals: false,
@@ -111,6 +116,7 @@ impl Conditions<'_> {
             missing,
             taken_back: &names(&self.ever_given().satisfying(touched, None)) - &by,
             satisfied: domains.len() >= touched.condition.count,
+            trusted: false,
             by,
             succeeded_early: BTreeSet::new(),
             awaits_approvals: false,

@@ -55,7 +55,7 @@ pub struct Overruling {
 /// The rejections by one member that bear on a first version, each with the first version that it
 /// is about.
 #[derive(Default)]
-struct Rejections<'a> {
+pub(super) struct Rejections<'a> {
     /// The names under which the member has signed, its present one included.
     names: BTreeSet<&'a MemberName>,
     /// Those of this proposal, and of its author's other proposals of the same change.
@@ -297,7 +297,7 @@ impl<'a> Conditions<'a> {
 
     /// Returns the rejections that bear on the proposal, by member. Under an approval rule they
     /// follow a member to its new key.
-    fn rejections(&self) -> BTreeMap<&'a MemberName, Rejections<'a>> {
+    pub(super) fn rejections(&self) -> BTreeMap<&'a MemberName, Rejections<'a>> {
         let tally = self.tally;
         let by_signer = tally.rejections_of(tally.first_version(self.proposal.id));
         if self.threshold().is_quorum() {
@@ -319,8 +319,9 @@ impl<'a> Conditions<'a> {
         let holds_requirement = self.known_touched().iter().any(|touched| {
             touched.kind == ConditionKind::Requirement && touched.condition.by.include(member)
         });
+        // A model may hold a requirement, but people must be able to go on without it.
         self.threshold().is_held_by(member)
-            || holds_requirement
+            || (holds_requirement && !member.is_model())
             || self.electorate.policy().may_override(member)
     }
 

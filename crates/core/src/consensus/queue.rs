@@ -34,8 +34,10 @@ pub struct Group {
 enum Company {
     /// Nothing speaks against the change.
     Anybody,
-    /// It is a suspect of this failed batch.
-    SuspectsOf(EntryId),
+    /// The same, but it relies on trust. So its run gets no secrets, which approved changes may need.
+    Trusted,
+    /// It is a suspect of this failed batch. The flag says whether it relies on trust.
+    SuspectsOf(EntryId, bool),
     /// This change has failed alone.
     Nobody(EntryId),
 }
@@ -82,15 +84,15 @@ impl Tally {
         let has_others = companies.len() > 1;
         for (company, changes) in companies {
             let size = match company {
-                Company::SuspectsOf(_) => changes.len().div_ceil(2),
-                Company::Anybody | Company::Nobody(_) => changes.len(),
+                Company::SuspectsOf(..) => changes.len().div_ceil(2),
+                Company::Anybody | Company::Trusted | Company::Nobody(_) => changes.len(),
             };
             for half in changes.chunks(size) {
                 groups.push(Group {
                     changes: half.to_vec(),
                     parts: self.possible_parts(slot, half),
                     is_awaited: match company {
-                        Company::Anybody => has_others,
+                        Company::Anybody | Company::Trusted => has_others,
                         _ => half.iter().any(|id| self.is_awaited(*id, slot)),
                     },
                 });
@@ -113,7 +115,8 @@ impl Tally {
             *known.or_insert_with(|| self.has_unexplained_failure(*batch))
         });
         match failed.min_by_key(|batch| (self.parts(*batch).len(), *batch)) {
-            Some(batch) => Company::SuspectsOf(batch),
+            Some(batch) => Company::SuspectsOf(batch, self.relies_on_trust(first)),
+            None if self.relies_on_trust(first) => Company::Trusted,
             None => Company::Anybody,
         }
     }

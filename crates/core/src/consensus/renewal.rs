@@ -151,18 +151,15 @@ impl Tally {
     /// Returns whether a proposal has the approvals that the charter in force asks for. Leaves out
     /// checks, because a renewal needs new ones.
     pub fn is_reviewed(&self, id: EntryId) -> bool {
-        let conditions = self
-            .proposal(id)
-            .and_then(|proposal| self.conditions(self.charter_in_force(), proposal));
-        conditions.is_some_and(|conditions| conditions.that_stand().are_approvals_met())
+        self.conditions_in_force(id)
+            .is_some_and(|conditions| conditions.that_stand().are_approvals_met())
     }
 
-    /// Returns whether a proposal and each undecided change below it are [reviewed](Self::is_reviewed).
+    /// Returns whether a proposal and each undecided change below it are [reviewed](Self::is_reviewed),
+    /// and none of them [relies on trust](Self::relies_on_trust).
     pub fn has_all_approvals(&self, id: EntryId) -> bool {
-        self.is_reviewed(id)
-            && self
-                .undecided_below(id)
-                .all(|lower| self.is_reviewed(lower))
+        let mut changes = std::iter::once(id).chain(self.undecided_below(id));
+        changes.all(|change| self.is_reviewed(change) && !self.relies_on_trust(change))
     }
 
     /// Checks what a renewal needs beyond other proposals. `slot` and `root` are those of the

@@ -215,10 +215,8 @@ impl Tally {
     /// Returns whether rules of validity permit to decide a proposal under the charter in force.
     /// Approvals count here even if they were retracted.
     pub fn is_accepted(&self, id: EntryId) -> bool {
-        let proposal = self.proposal(id);
-        let conditions =
-            proposal.and_then(|proposal| self.conditions(self.charter_in_force(), proposal));
-        conditions.is_some_and(|conditions| conditions.are_met(None))
+        self.conditions_in_force(id)
+            .is_some_and(|conditions| conditions.are_met(None))
     }
 
     /// Returns the state of a proposal. Returns `None` if there is no valid proposal with this id.

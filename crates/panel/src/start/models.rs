@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
+use git_quorum_core::charter::READS_FIRST;
 use git_quorum_core::charter::{Member, MemberKind, MemberName};
 use git_quorum_repository::signer::new_nonce;
-use git_quorum_team::approver::READS_FIRST;
 use git_quorum_team::error::path_setting;
 use git_quorum_team::file::{create_private_directory, directory_of, replace};
 use git_quorum_team::host::Host;

@@ -26,13 +26,16 @@ pub use changes::carrier::Fit;
 pub use changes::changed_paths::ChangedPaths;
 pub use changes::dates::{is_dated_after, is_dated_too_late};
 pub use changes::decided_ancestor::DecidedAncestor;
-pub use changes::effect::{has_edits, has_effect, has_same_edits, lacks_edits, share_an_edit};
+pub use changes::effect::{
+    has_edits, has_effect, has_same_edits, lacks_edits, repeats_added_lines, share_an_edit,
+};
 pub use changes::file_plan::FileConflict;
 pub use changes::lineage::NamedCommit;
 pub use changes::overlap::{Overlap, overlap};
 pub use changes::renewal::RenewalCommit;
 pub use changes::renewal::{commit_message, is_well_formed, well_formed_author};
 pub use changes::soundness::{Soundness, determined_commit};
+pub use changes::trusted_change::is_trusted_change;
 pub use read::budget::Budget;
 pub use read::incoming::load_with_incoming;
 pub use read::inherited::inherited_entries;

@@ -1,8 +1,9 @@
 //! The approval rules of a charter, in words.
 
-use git_quorum_core::charter::{ApprovalThreshold, Charter};
+use git_quorum_core::charter::{ApprovalThreshold, Charter, PathPattern};
 
-use super::names::{counted, describe_holders, with_and, with_or};
+use super::names::{counted, describe_holders, with_and, with_commas, with_or};
+use super::policy::quoted_without;
 
 /// With more holders, a sentence describes them instead of naming them.
 const NAMED: usize = 5;
@@ -34,11 +35,47 @@ pub fn describe_approval_rules(charter: &Charter) -> Vec<String> {
     if charter.policy().approval.is_quorum() {
         return Vec::new();
     }
-    Vec::from_iter(
-        thresholds(charter).map(|(subject, threshold)| {
-            format!("{subject} needs {}", describe_approvals(threshold))
-        }),
-    )
+    let mut facts = Vec::new();
+    for (subject, threshold) in thresholds(charter) {
+        facts.push(format!("{subject} needs {}", describe_approvals(threshold)));
+    }
+    let trust = charter.trust();
+    if !trust.is_empty() {
+        facts.push(describe_trusted(&trust.trusted));
+    }
+    facts
+}
+
+/// Says which changes need no approval.
+pub fn describe_trusted(patterns: &[PathPattern]) -> String {
+    let quoted = with_or(quoted_without(patterns, &[]));
+    format!("a change needs no approval if it stays within the trusted paths {quoted}")
+}
+
+fn trust_changes(before: &Charter, after: &Charter) -> Vec<String> {
+    let old = before.trust();
+    let new = after.trust();
+    let mut lists = vec![
+        (
+            "TRUSTS, so that changes land without an approval",
+            &new.trusted,
+            &old.trusted,
+        ),
+        ("no longer trusts", &old.trusted, &new.trusted),
+    ];
+    // Exceptions mean nothing without trust, but an earlier charter must not prepare them unseen.
+    if !new.is_empty() || !new.except.is_empty() {
+        lists.push(("NO LONGER EXCEPTS from trust", &old.except, &new.except));
+        lists.push(("excepts from trust", &new.except, &old.except));
+    }
+    let mut changes = Vec::new();
+    for (words, patterns, others) in lists {
+        let differing = quoted_without(patterns, others);
+        if !differing.is_empty() {
+            changes.push(format!("{words}: {}", with_commas(differing)));
+        }
+    }
+    changes
 }
 
 /// Says where two charters have different approval rules. Other holders of the same rule show among
@@ -54,6 +91,7 @@ pub(super) fn approval_rule_changes(before: &Charter, after: &Charter) -> Vec<St
             ));
         }
     }
+    changes.extend(trust_changes(before, after));
     changes
 }
 

@@ -14,7 +14,7 @@ mod policy;
 mod workflow;
 mod wrap;
 
-pub use approval_rules::{describe_approval_rules, describe_approvals};
+pub use approval_rules::{describe_approval_rules, describe_approvals, describe_trusted};
 pub use approvals::approval_count;
 pub use approvals::{approved_by, override_clause, required_approvers, required_signers};
 pub(crate) use charter::describe_scope;

@@ -82,7 +82,7 @@ fn plain_facts(charter: &Charter, other: &Policy) -> Vec<String> {
     facts
 }
 
-fn quoted_without(patterns: &[PathPattern], others: &[PathPattern]) -> Vec<String> {
+pub(super) fn quoted_without(patterns: &[PathPattern], others: &[PathPattern]) -> Vec<String> {
     let own = patterns.iter().filter(|it| !others.contains(it));
     own.map(|it| format!("{:?}", it.as_str())).collect()
 }

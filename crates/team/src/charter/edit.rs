@@ -4,7 +4,8 @@
 use git_quorum_core::charter::ApprovalError;
 use git_quorum_core::charter::{
     Charter, CharterError, Condition, Forge, History, Holders, Member, MemberName, PathPattern,
-    Policy, PolicyError, PublicKey, RefPattern, Removal, Threshold, Workflow, WorkflowError,
+    Policy, PolicyError, PublicKey, RefPattern, Removal, Threshold, TrustError, TrustedPaths,
+    Workflow, WorkflowError,
 };
 use git_quorum_repository::hint::Hint;
 
@@ -12,6 +13,7 @@ use super::approvals::{Approvals, is_by_approvers};
 use super::file::{RulesInput, assemble_in, broken_rule};
 use super::forge::with_forge;
 use super::policy::covers_example;
+use super::trust::share_roles_of_models;
 use super::workflow::{drop_step, edit_step};
 use crate::approver::APPROVER;
 use crate::code::Code;
@@ -79,6 +81,8 @@ pub enum CharterEdit {
     Objections(bool),
     /// Sets the holders of `override`. `None` means nobody.
     Override(Option<Holders>),
+    /// Sets the paths whose changes need no approval.
+    Trust(TrustedPaths),
 }
 
 /// The thresholds of the next charter.
@@ -119,6 +123,7 @@ impl CharterEdit {
             | Self::LinesExcept(_)
             | Self::Lists(_)
             | Self::Objections(_)
+            | Self::Trust(_)
             | Self::Override(_) => "Change rules".to_owned(),
             Self::Run(name, _) => format!("Change the command of {name}"),
             Self::After(name, _) | Self::AskForAnswer(name) => format!("Change the step {name}"),
@@ -166,6 +171,12 @@ impl CharterEdit {
                 && !is_by_approvers(&charter.policy().approval)
                 && !self.includes(|it| matches!(it, Self::Objections(_)));
         }
+        share_roles_of_models(
+            charter,
+            &mut draft.members,
+            &draft.rules.requirements,
+            &draft.policy,
+        );
         let removed = removed(&draft.members);
         let carries_over = draft.rules.carry_over;
         let moves_override = draft.policy.overriders != charter.policy().overriders;
@@ -188,6 +199,17 @@ impl CharterEdit {
                 })) if thresholds.approvals.is_none() => Hint::after(
                     "first add somebody who approves, or ask for fewer approvals",
                     "git quorum charter set --approvals N",
+                ),
+                CharterError::Policy(PolicyError::Trust(_)) if !charter.trust().is_empty() => {
+                    Hint::after("first end the trust", "git quorum charter trust --remove")
+                }
+                CharterError::Policy(PolicyError::Trust(TrustError::NoRule)) => Hint::after(
+                    "first let single members approve, which needs format version 5",
+                    "git quorum charter set --approvals 1",
+                ),
+                CharterError::Policy(PolicyError::Trust(TrustError::NoCheck(count))) => Hint::after(
+                    "ask for such a check first",
+                    format!("git quorum charter require-check tests --kind KIND --count {count} --run COMMAND"),
                 ),
                 CharterError::Unsatisfiable { name, .. } if moves_override => Hint::after(
                     "so few holders suffice only while they hold `override`; first",
@@ -302,6 +324,7 @@ impl CharterParts {
             }
             CharterEdit::Objections(objections) => self.policy.objections = *objections,
             CharterEdit::Override(holders) => self.policy.overriders.clone_from(holders),
+            CharterEdit::Trust(trust) => self.policy.trust.clone_from(trust),
             CharterEdit::Several(edits) => {
                 for edit in edits {
                     self.change(edit)?;

@@ -31,7 +31,7 @@ pub fn default_lines(charter: &Charter) -> Result<CharterEdit> {
     merge_all_but(exceptions)
 }
 
-fn default_exceptions() -> Result<Vec<PathPattern>> {
+pub(super) fn default_exceptions() -> Result<Vec<PathPattern>> {
     Ok([guarded_files::all()?, patterns(&OWNER_FILES)?].concat())
 }
 

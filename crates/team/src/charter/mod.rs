@@ -21,6 +21,8 @@ pub mod policy;
 pub mod propose;
 pub mod roles;
 pub mod show;
+pub mod trust;
+mod trust_preview;
 pub(crate) mod typo;
 pub mod upgrade;
 pub mod warnings;

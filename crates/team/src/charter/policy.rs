@@ -32,7 +32,12 @@ pub fn parse_kind(text: &str) -> Option<MemberKind> {
 
 /// Returns the policy in its only valid form: sorted, and without repetitions.
 pub(super) fn sorted_policy(mut policy: Policy) -> Policy {
-    for patterns in [&mut policy.lines_except, &mut policy.lists] {
+    for patterns in [
+        &mut policy.lines_except,
+        &mut policy.lists,
+        &mut policy.trust.trusted,
+        &mut policy.trust.except,
+    ] {
         patterns.sort();
         patterns.dedup();
     }

@@ -20,6 +20,7 @@ use super::forge::{ForgeEdit, ending_rules, unreviewed_branches, with_forge_edit
 use super::merged_lines::{Adjusted, apply_and_adjust};
 use super::policy::note_on_lists;
 use super::roles::notes_on_unused_roles;
+use super::trust::is_for_model;
 use super::warnings::all_charter_warnings;
 use crate::answer::Answer;
 use crate::changes::forge::ending_approvals::ended_by_charter;
@@ -206,7 +207,7 @@ fn unguarded_requirements(in_force: &Charter, next: &Charter) -> Vec<Note> {
             .and_then(|it| it.by.as_ref());
         let is_guarded = approves_charters == Some(&rule.by)
             || all.iter().any(|guard| guard.charter && guard.by == rule.by);
-        if !is_guarded && !in_force.rules().requirements.contains(rule) {
+        if !is_guarded && !is_for_model(rule) && !in_force.rules().requirements.contains(rule) {
             let holders = next.holders_of(rule);
             let domains: BTreeSet<_> = holders.map(|member| &member.domain).collect();
             // Only holders of `override` may block their own removal (`ledger-spec/charter.md`).

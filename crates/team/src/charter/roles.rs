@@ -1,10 +1,9 @@
 //! The roles that a member gets and loses.
 
-use git_quorum_core::charter::{Charter, Holders, Member, MemberName, RoleName};
+use git_quorum_core::charter::{Charter, Holders, Member, MemberName, READS_FIRST, RoleName};
 use git_quorum_repository::hint::Hint;
 
 use super::edit::{CharterEdit, no_such_member};
-use crate::approver::READS_FIRST;
 use crate::hints;
 use crate::session::machines::MACHINE_ROLE;
 use crate::{Code, Error, Note, Result};

@@ -38,6 +38,8 @@ const KEYS: [(&str, &[&str]); 5] = [
             "override",
             "approval",
             "charter_approval",
+            "trusted",
+            "trusted_except",
         ],
     ),
     (

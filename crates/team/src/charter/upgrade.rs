@@ -1,7 +1,11 @@
 //! Proposing the upgrade of a ledger to a later format version (`ledger-spec/versions.md`).
 
+use std::time::Duration;
+
 use git_quorum_core::charter::{Charter, ProposedCharter, Version};
+use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::CharterProposal;
+use git_quorum_repository::backoff::time_between;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
 use git_quorum_repository::store::{GateProbe, probe_gate};
@@ -18,7 +22,11 @@ use crate::session::remote::Remote as _;
 use crate::session::writer::Writer;
 
 /// The versions that a hint suggests. Version 4 adds nothing to direct mode.
-const SUGGESTED: [Version; 2] = [Version::THREE, Version::FIVE];
+const SUGGESTED: [Version; 3] = [Version::THREE, Version::FIVE, Version::SIX];
+
+/// How long a command waits for the votes on an approved upgrade, and how often it looks for them.
+const VOTES_WITHIN: Duration = Duration::from_secs(60);
+const POLL: Duration = Duration::from_millis(250);
 
 /// An upgrade to propose.
 #[derive(Debug, Clone)]
@@ -60,11 +68,45 @@ pub fn propose_upgrade(
     Ok(submit(writer, proposal, changes, request.approve)?.notes(follows))
 }
 
+/// Proposes each upgrade on the way to `goal`, and waits for its votes. Returns the upgrade that still
+/// lacks approvals or votes, or `None` once the ledger has that version.
+pub fn upgrade_to(
+    writer: &mut Writer,
+    request: &ProposeUpgrade,
+    goal: Version,
+) -> Result<Option<Answer<Proposed>>> {
+    while writer.session().charter()?.1.version() < goal {
+        let proposed = propose_upgrade(writer, request, goal)?;
+        if !await_votes(writer, proposed.view.id)? {
+            return Ok(Some(proposed));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns whether a proposal is decided in time. Does not wait for people.
+fn await_votes(writer: &mut Writer, id: EntryId) -> Result<bool> {
+    let clock = writer.clock();
+    let start = clock.now();
+    loop {
+        let tally = &writer.session().loaded.tally;
+        if tally.is_decided(id) {
+            return Ok(true);
+        }
+        if !tally.is_reviewed(id) || time_between(start, clock.now()) > VOTES_WITHIN {
+            return Ok(false);
+        }
+        clock.sleep(POLL);
+        writer.refresh()?;
+        writer.finish(&[])?;
+    }
+}
+
 /// Returns the version in which a ledger began, if `team new` creates that one and it has all of
 /// `goal`. Scripts for earlier releases upgrade a new team to version 3 or 4.
 pub fn began_in_default(session: &Session, goal: Version) -> Option<Version> {
     let first = session.loaded.first_charter()?.version();
-    let is_default = [Version::THREE, Version::FIVE].contains(&first);
+    let is_default = [Version::THREE, Version::FIVE, Version::SIX].contains(&first);
     (is_default && (Version::THREE..=first).contains(&goal)).then_some(first)
 }
 

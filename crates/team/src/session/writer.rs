@@ -717,7 +717,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         draft.add(statement).map_err(|why| would_not_count(&why))
     }
 
-    /// Returns the renewals and batches in open slots that are not known to match their objects, and
+    /// Returns the unreviewed proposals in open slots that are not known to match their objects, and
     /// those of them for which prevotes of others are no substitute. A proposal that is dated too
     /// late is in both sets.
     ///

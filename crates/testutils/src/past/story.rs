@@ -160,6 +160,7 @@ impl Story {
             name: &MAIN.parse().unwrap(),
             from,
             to: Some(self.commit(author, from.unwrap())),
+            brings: &[],
         };
         let proposal = self.proposal_of(proposed, format!("Change {}", self.changes));
         let id = self.propose(author, proposal, None);
@@ -273,6 +274,7 @@ impl Story {
             name: &name.parse().unwrap(),
             from: (name == MAIN).then_some(self.main),
             to: Some(to),
+            brings: &[],
         };
         self.proposal_of(proposed, title)
     }

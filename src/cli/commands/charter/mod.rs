@@ -15,6 +15,7 @@ mod role;
 mod rotate;
 mod set;
 mod show;
+mod trust;
 mod unprotect;
 mod unrequire;
 mod upgrade;
@@ -47,6 +48,7 @@ command_table! {
     Require(require::RequireArgs) "require";
     RequireCheck(require_check::RequireCheckArgs) "require-check";
     Unrequire(unrequire::UnrequireArgs) "unrequire";
+    Trust(trust::TrustArgs) "trust";
     Set(set::SetArgs) "set";
     Upgrade(upgrade::UpgradeArgs) "upgrade";
 }

@@ -165,6 +165,15 @@ impl RefProposal {
         Err(RejectReason::BadStatement.because(why))
     }
 
+    /// Returns the first version that a renewal renews, or the parts of a batch. The list is empty for
+    /// every other proposal.
+    pub fn brings(&self) -> &[EntryId] {
+        match &self.renews {
+            Some(first) => std::slice::from_ref(first),
+            None => &self.carries,
+        }
+    }
+
     fn check_touches(&self) -> Result<(), Reject> {
         if self.touches.len() > limits::CONDITIONS {
             let why = "the change touches more requirements and checks than a charter has";

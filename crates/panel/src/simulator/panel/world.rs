@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use git_quorum_core::charter::READS_FIRST;
 use git_quorum_core::charter::{
     Approval, ApprovalRule, Charter, Condition, History, Holders, Member, MemberKind, MemberName,
     Policy, ProposedCharter, Version, Workflow,
@@ -13,7 +14,6 @@ use git_quorum_core::ledger::{
     CharterProposal, CheckReport, Comment, Override, RefProposal, Review, Statement, Verdict,
     Withdraw,
 };
-use git_quorum_team::approver::READS_FIRST;
 use git_quorum_team::changes::landing::renew::vote_and_renew;
 use git_quorum_team::changes::messages::notice_format::Notice;
 use git_quorum_team::changes::signing::draft::append_proposal;

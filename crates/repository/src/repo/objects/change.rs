@@ -50,6 +50,10 @@ impl TreeFile {
         matches!(self.mode, 0o100_644 | 0o100_664 | 0o100_755)
     }
 
+    pub fn is_executable(self) -> bool {
+        self.mode == 0o100_755
+    }
+
     pub fn is_directory(self) -> bool {
         self.mode == tree::TREE
     }

@@ -34,7 +34,7 @@ use crate::repo::{FileKind, Repo, Sharing};
 const HEADER: &str = concat!(
     "git-quorum snapshot ",
     env!("CARGO_PKG_VERSION"),
-    " form 22\n"
+    " form 23\n"
 );
 
 /// A new layer absorbs the layer below it if that layer has at most this many times its entries.

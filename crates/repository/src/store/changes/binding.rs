@@ -3,13 +3,15 @@
 
 use std::fmt;
 
-use git_quorum_core::charter::{Charter, MemberName, RefName};
+use git_quorum_core::charter::{Charter, MemberName, RefName, TrustedPaths};
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_core::ledger::RefProposal;
+use git_quorum_core::mutation::LaterMutation;
 
 use super::batch::is_true_batch;
 use super::carrier::Carrier;
+use super::trusted_change::is_trusted_change;
 use crate::repo::{Objects, RepoError};
 use crate::store::read::budget::Budget;
 use crate::store::requests::synthetic_commit::has_permitted_commit;
@@ -23,7 +25,8 @@ pub struct Binding {
     pub state: Digest,
     /// Whether `to` does not descend from `from`.
     pub rewrite: bool,
-    /// The names of the requirements and checks that the change touches, sorted.
+    /// The names of the requirements and checks that the change touches, sorted. Under a charter with
+    /// trusted paths, it also names the approval rule if the change needs that.
     pub touches: Vec<MemberName>,
 }
 
@@ -81,6 +84,27 @@ pub struct ProposedMove<'a> {
     pub from: Option<Oid>,
     /// The value after. `None` if the ref is deleted.
     pub to: Option<Oid>,
+    /// The first versions that a renewal or a batch brings. Empty for every other proposal.
+    pub brings: &'a [EntryId],
+}
+
+impl ProposedMove<'_> {
+    /// Returns whether the move is a trusted change, or brings only such changes.
+    fn is_trusted(&self, tally: &Tally, objects: &Objects) -> Result<bool, RepoError> {
+        let trust = self.charter.trust();
+        if self.brings.is_empty() {
+            return is_trusted_change(objects, trust, self.name, self.from, self.to);
+        }
+        for id in self.brings {
+            let Some(first) = tally.ref_change(*id) else {
+                return Ok(false);
+            };
+            if !is_trusted_change(objects, trust, &first.name, first.from, first.to)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
 }
 
 /// Computes what a proposal of this move binds.
@@ -95,20 +119,25 @@ pub fn compute_binding(
         name,
         from,
         to,
+        ..
     } = proposed;
     let change = objects.change_digest(from, to)?;
     let before = tally.ref_change(base).filter(|before| before.name == *name);
-    let touches = match before {
-        // Nobody has reviewed how the ref came from the decided value to this one. So the proposal
-        // needs everything that any change of the ref could need.
-        Some(before) if before.to != from => {
-            let conditions = charter.conditions_for(name);
-            let mut names: Vec<_> = conditions.map(|c| c.name.clone()).collect();
-            names.sort();
-            names
-        }
-        _ => charter.touched(name, || objects.changed_paths(from, to))?,
+    // Nobody has reviewed how the ref came from the decided value to another one. So the proposal
+    // needs everything that any change of the ref could need.
+    let has_moved = before.is_some_and(|before| before.to != from);
+    let mut touches = if has_moved {
+        let conditions = charter.conditions_for(name);
+        conditions.map(|condition| condition.name.clone()).collect()
+    } else {
+        charter.touched(name, || objects.changed_paths(from, to))?
     };
+    // The first decision of a chain also accepts whatever the ref had before.
+    let continues = (before.is_some() && !has_moved) || LaterMutation::TrustedBase.is_active();
+    if !charter.trust().is_empty() && !(continues && proposed.is_trusted(tally, objects)?) {
+        touches.push(TrustedPaths::name_of_rule());
+    }
+    touches.sort();
     let previous = match before.filter(|before| before.to == from) {
         Some(before) => before.state,
         // A forge branch has no chain, so there is no earlier state to link to.
@@ -158,6 +187,7 @@ pub fn check_binding_within(
         name: &proposal.name,
         from: proposal.from,
         to: proposal.to,
+        brings: proposal.brings(),
     };
     let bound = compute_binding(tally, objects, proposed)?;
     // A renewal names the change of its first version, whatever was merged.

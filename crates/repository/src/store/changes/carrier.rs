@@ -6,10 +6,11 @@
 
 use std::ptr;
 
-use git_quorum_core::charter::Charter;
+use git_quorum_core::charter::{Charter, TrustedPaths};
 use git_quorum_core::consensus::{Proposal, Tally};
 use git_quorum_core::id::{Digest, EntryId, Oid};
 use git_quorum_core::ledger::RefProposal;
+use git_quorum_core::mutation::LaterMutation;
 
 use super::changed_paths::{ChangedPaths, ChangedSince};
 use super::edits_of_others;
@@ -17,6 +18,7 @@ use super::file_merge::FileMerger;
 use super::file_plan::{FileConflict, FilePlan, Rules};
 use super::passed::decision_of_lower;
 use super::renewal::RenewalCommit;
+use super::trusted_change::is_trusted_change;
 use crate::repo::{Carried, ChangedFile, Links, Objects, RepoError, lock_command};
 use crate::store::read::budget::Budget;
 
@@ -232,7 +234,14 @@ impl<'a> Carrier<'a> {
             return Ok(true);
         };
         let paths = || self.objects.changed_paths(change.from, change.to);
-        let touched = node.charter.touched(&change.name, paths)?;
+        let mut touched = node.charter.touched(&change.name, paths)?;
+        let trust = node.charter.trust();
+        if !trust.is_empty()
+            && !LaterMutation::HiddenRule.is_active()
+            && !is_trusted_change(self.objects, trust, &change.name, change.from, change.to)?
+        {
+            touched.push(TrustedPaths::name_of_rule());
+        }
         Ok(touched.iter().any(|name| !change.touches.contains(name)))
     }
 

@@ -1,6 +1,6 @@
 //! Whether a commit has the edits of a change, whichever commits have brought them. Stores nothing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum_core::id::Oid;
 use git_quorum_core::lines::{self, Merging};
@@ -88,6 +88,36 @@ pub fn share_an_edit(objects: &Objects, one: Carried, other: Carried) -> Result<
         }
     }
     Ok(false)
+}
+
+/// Returns whether a change adds, anywhere, more than half of the lines that `other` adds to one file.
+pub fn repeats_added_lines(
+    objects: &Objects,
+    change: Carried,
+    other: Carried,
+) -> Result<bool, RepoError> {
+    let mut own = BTreeSet::new();
+    for file in objects.changed_files(Some(change.from), Some(change.to))? {
+        own.extend(added_lines(objects, &file)?);
+    }
+    for file in objects.changed_files(Some(other.from), Some(other.to))? {
+        let theirs = added_lines(objects, &file)?;
+        if 2 * theirs.intersection(&own).count() > theirs.len() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Leaves out empty lines, and the lines of a file that is no text.
+fn added_lines(objects: &Objects, file: &ChangedFile) -> Result<BTreeSet<Vec<u8>>, RepoError> {
+    let old = text_of(objects, file.old)?.unwrap_or_default();
+    let new = text_of(objects, file.new)?.unwrap_or_default();
+    let added = lines::added(&old, &new).into_iter();
+    Ok(added
+        .filter(|line| !line.is_empty())
+        .map(<[u8]>::to_vec)
+        .collect())
 }
 
 /// Returns whether merging the change of one file into `now` would leave it as it is.

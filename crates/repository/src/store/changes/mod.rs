@@ -18,3 +18,4 @@ mod passed;
 pub(super) mod renewal;
 mod returning;
 pub(super) mod soundness;
+pub(super) mod trusted_change;

@@ -1,4 +1,4 @@
-//! What a tool finds when it looks at a renewal or batch (`ledger-spec/duties.md`,
+//! What a tool finds when it looks at a renewal, a batch or an exempt proposal (`ledger-spec/duties.md`,
 //! "Looking before voting").
 
 use git_quorum_core::consensus::Tally;
@@ -27,7 +27,14 @@ pub(crate) fn examine(tally: &Tally, objects: &Objects, id: EntryId) -> Soundnes
     if found != Soundness::Unknown {
         return found;
     }
-    let proposed = tally.ref_change(id).and_then(|it| it.to);
+    // Nothing determines the commit of an exempt first version.
+    let Some(proposal) = tally
+        .ref_change(id)
+        .filter(|change| change.is_renewal_or_batch())
+    else {
+        return found;
+    };
+    let proposed = proposal.to;
     match determined_commit(tally, objects, id) {
         Ok(Some(commit)) if Some(commit) == proposed => compare(tally, objects, id),
         Ok(_) => Soundness::Mismatched,
@@ -58,7 +65,7 @@ pub fn determined_commit(
     };
     let mut carrier = Carrier::new(tally, objects, &node.charter, proposal.base);
     let mut value = proposal.from;
-    for first in proposal.renews.iter().chain(&proposal.carries) {
+    for first in proposal.brings() {
         let Some(onto) = value else {
             return Ok(None);
         };

@@ -79,6 +79,7 @@ pub fn local_proposal(
         name: &draft.period.name,
         from: Some(draft.from),
         to: Some(commit),
+        brings: &[],
     };
     let bound = compute_binding(tally, objects, proposed)?;
     Ok(RefProposal {

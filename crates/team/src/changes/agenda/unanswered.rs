@@ -33,7 +33,12 @@ pub(crate) fn comments_for<'a>(
     comments.retain(|it| {
         !matches!(
             NoticeKind::of(&it.start),
-            Some(NoticeKind::EarlySuccess | NoticeKind::HoldsApproval | NoticeKind::SawMerge)
+            Some(
+                NoticeKind::EarlySuccess
+                    | NoticeKind::NeedsApproval
+                    | NoticeKind::HoldsApproval
+                    | NoticeKind::SawMerge
+            )
         )
     });
     comments.retain(|it| !ThreadReply::is_bare_mark(&it.start));

@@ -10,6 +10,6 @@ pub mod giving_way;
 pub mod no_result;
 pub mod retry;
 pub(crate) mod test_edits;
-mod test_files;
+pub(crate) mod test_files;
 pub mod test_result;
 pub mod unusual_passes;

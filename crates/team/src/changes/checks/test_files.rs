@@ -147,6 +147,11 @@ impl TestFile {
     }
 }
 
+/// Returns whether a file is written in a programming language that the table knows.
+pub(crate) fn is_code(path: &str) -> bool {
+    convention_of(path).is_some()
+}
+
 fn convention_of(path: &str) -> Option<&'static Convention> {
     let (_, extension) = path.rsplit_once('.')?;
     CONVENTIONS

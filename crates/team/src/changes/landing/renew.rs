@@ -476,6 +476,7 @@ impl Merges for MemberClone {
             title: first.title.clone(),
             text: first.text.clone(),
             because: first.because.clone(),
+            brings: vec![change],
         };
         // Approvals are for the change of the first version, whatever was merged.
         let renewal = RefProposal {
@@ -503,6 +504,7 @@ impl Merges for MemberClone {
             title: RefProposal::batch_title(merged.parts.len()),
             text: String::new(),
             because: Vec::new(),
+            brings: merged.parts.clone(),
         };
         let mut batch = bind(&self.session, wanted)?;
         batch.carries = merged.parts;

@@ -38,6 +38,8 @@ pub enum Notice<'a> {
     },
     /// A run has succeeded before the approvals, and is no pass. The text says how it ended.
     EarlySuccess { check: CheckName, text: &'a str },
+    /// An exempt change needs its approvals all the same, for this reason.
+    NeedsApproval(&'a str),
     /// A reviewer program approves with this text, but another one rejects.
     HoldsApproval(&'a str),
     /// The program of this reviewer does not run.
@@ -223,6 +225,7 @@ impl<'a> Notice<'a> {
                 let (check, text) = parse_early_success(text)?;
                 Self::EarlySuccess { check, text }
             }
+            NoticeKind::NeedsApproval => Self::NeedsApproval(rest),
             NoticeKind::HoldsApproval => Self::HoldsApproval(rest),
             NoticeKind::Pause => Self::Pause(rest.parse().ok()?),
             NoticeKind::Resume => Self::Resume(rest.parse().ok()?),
@@ -283,9 +286,10 @@ impl<'a> Notice<'a> {
     pub fn text(&self) -> String {
         let rest = match self {
             Self::NeedsPerson(reason) => reason.to_string(),
-            Self::NeedsNoPerson(text) | Self::CouldNotReview(text) | Self::HoldsApproval(text) => {
-                (*text).to_owned()
-            }
+            Self::NeedsNoPerson(text)
+            | Self::CouldNotReview(text)
+            | Self::NeedsApproval(text)
+            | Self::HoldsApproval(text) => (*text).to_owned(),
             Self::FromBranch(claim) => claim.to_string(),
             Self::CouldNotCheck {
                 check,
@@ -326,6 +330,7 @@ impl<'a> Notice<'a> {
             Self::CouldNotReview(_) => NoticeKind::CouldNotReview,
             Self::CouldNotCheck { .. } => NoticeKind::CouldNotCheck,
             Self::EarlySuccess { .. } => NoticeKind::EarlySuccess,
+            Self::NeedsApproval(_) => NoticeKind::NeedsApproval,
             Self::HoldsApproval(_) => NoticeKind::HoldsApproval,
             Self::Pause(_) => NoticeKind::Pause,
             Self::Resume(_) => NoticeKind::Resume,

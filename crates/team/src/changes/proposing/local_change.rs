@@ -100,6 +100,7 @@ pub(in crate::changes) fn starting_commit(
         title: String::new(),
         text: String::new(),
         because: Vec::new(),
+        brings: Vec::new(),
     };
     let change = bind(session, whole)?;
     if needs_merge_by_author(objects, &change, value)? {

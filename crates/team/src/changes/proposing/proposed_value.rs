@@ -207,6 +207,7 @@ impl Order<'_> {
                 title: self.intent.title.clone(),
                 text: self.intent.description.clone().unwrap_or_default(),
                 because: self.intent.because.clone(),
+                brings: Vec::new(),
             },
             commit,
             sources: Vec::new(),

@@ -82,7 +82,7 @@ fn merge_of(
         }
     }
     let mut lists: Vec<_> = paths.iter().take(SHOWN).cloned().collect();
-    lists.retain(|path| charter.merging_of(path) == Some(Merging::List));
+    lists.retain(|path| charter.merging_of(path).is_some_and(Merging::is_list));
     let grounds = grounds(tally, report.charter, change_id);
     Some(MergeFact {
         change_id,

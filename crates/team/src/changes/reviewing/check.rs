@@ -11,6 +11,7 @@ use git_quorum_repository::{confine, quote};
 use serde_json::json;
 
 use super::checked_verdict::{check_not_superseded, check_objects};
+use super::doubts::doubts_to_sign;
 use super::last_word::check_may_still_count;
 use super::response::ProposalAnswer;
 use super::withdrawn::check_not_withdrawn;
@@ -90,6 +91,10 @@ pub fn check(
     let mut statements = Vec::new();
     if waives {
         statements = waivers_of_other_versions(writer, &report);
+    }
+    if passed {
+        // In one entry, so that no voter knows the pass without them.
+        statements.extend(doubts_to_sign(writer.session(), id)?);
     }
     statements.push(Statement::Check(report));
     writer.append(statements, None)?;

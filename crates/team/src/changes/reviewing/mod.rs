@@ -4,6 +4,7 @@ pub mod check;
 pub mod checked_verdict;
 pub mod comment;
 mod comment_checks;
+pub(crate) mod doubts;
 pub mod last_word;
 pub mod need_of_review;
 pub(crate) mod only_approver;

@@ -14,8 +14,8 @@ use crate::masking::MemberTexts;
 use crate::session::writer::Writer;
 use crate::{Code, Remote, Session, Workspace, hints};
 
-/// A proposal without the fields that [`bind`] computes from its objects, and without those of a
-/// renewal or batch.
+/// A proposal without the fields that [`bind`] computes from its objects, and without `renews` and
+/// `carries`.
 #[derive(Clone)]
 pub(crate) struct Wanted {
     pub(crate) name: RefName,
@@ -26,6 +26,8 @@ pub(crate) struct Wanted {
     pub(crate) text: String,
     /// The decided answers that it rests on, sorted.
     pub(crate) because: Vec<EntryId>,
+    /// The first versions that it renews or carries.
+    pub(crate) brings: Vec<EntryId>,
 }
 
 impl Wanted {
@@ -73,6 +75,7 @@ pub(crate) fn bind(session: &Session, wanted: Wanted) -> Result<RefProposal> {
         name: &wanted.name,
         from: wanted.from,
         to: wanted.to,
+        brings: &wanted.brings,
     };
     let bound = compute_binding(&loaded.tally, loaded.objects(), proposed)?;
     Ok(RefProposal {

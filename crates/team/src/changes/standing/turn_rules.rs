@@ -14,7 +14,7 @@ use super::tests_first::awaits_tests;
 use super::turn::{Actor, Due, Duty, Impediment, Turn};
 use super::value::Standing;
 use super::waiver::waiver;
-use crate::approver::{approvers, is_approver};
+use crate::approver::{approvers, is_approver, is_model};
 use crate::changes::checks::no_result::last_notice;
 use crate::changes::discussion::former_members::is_removed;
 use crate::changes::versions::stacks::is_approved;
@@ -138,6 +138,10 @@ impl Change<'_> {
         }
         if self.facts.is_unreadable {
             return self.give(author, Duty::Renew, Actor::Other);
+        }
+        // A requirement can ask for a model, but its turn comes only as a step before the others.
+        if is_model(self.charter, member) {
+            return;
         }
         let Some(earlier) = self.steps_before_review(member) else {
             return self.give(member, Duty::Review, Actor::Member);

@@ -56,6 +56,7 @@ pub(crate) fn missing_consent(missing: &MissingConsent) -> String {
         Safeguard::Checks => "the checks",
         Safeguard::Approvers => "the approvers",
         Safeguard::Overriders => "who may override",
+        Safeguard::Trust => "the trusted paths",
     }));
     if missing.consenting.is_empty() {
         return format!("no approver has agreed to this change of {changed}");

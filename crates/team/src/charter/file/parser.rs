@@ -69,6 +69,10 @@ struct RulesTable {
     overriders: Option<Holders>,
     approval: Option<ApprovalTable>,
     charter_approval: Option<ApprovalTable>,
+    #[serde(default)]
+    trusted: Vec<String>,
+    #[serde(default)]
+    trusted_except: Vec<String>,
 }
 
 /// An approval rule, as people write it.
@@ -380,6 +384,8 @@ impl CharterFile {
         policy.lists = paths("lists", &table.lists)?;
         policy.objections = table.objections;
         policy.overriders.clone_from(&table.overriders);
+        policy.trust.trusted = paths("trusted", &table.trusted)?;
+        policy.trust.except = paths("trusted_except", &table.trusted_except)?;
         Ok(policy)
     }
 
@@ -422,6 +428,9 @@ impl CharterFile {
                     _ => "approval",
                 };
                 return self.source.in_rules(key, error);
+            }
+            CharterError::Policy(PolicyError::Trust(_)) => {
+                return self.source.in_rules("trusted", error);
             }
             CharterError::Policy(PolicyError::NoOverrider) => {
                 return self.source.in_rules("override", error);

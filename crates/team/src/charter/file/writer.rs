@@ -126,6 +126,8 @@ fn insert_policy(rules: &mut Table, policy: &Policy) {
             rules.insert(key, value(approval_table(rule)));
         }
     }
+    insert_unless_empty(rules, "trusted", &policy.trust.trusted);
+    insert_unless_empty(rules, "trusted_except", &policy.trust.except);
 }
 
 fn approval_table(rule: &ApprovalRule) -> InlineTable {

@@ -8,7 +8,7 @@ use git_quorum_audit::weakening::RuleChange;
 use git_quorum_core::charter::{Charter, Condition, RefName};
 use git_quorum_repository::quote::{Untrusted, first_few};
 use git_quorum_repository::wording::{
-    charter_changes, describe_approvals, describe_ci, with_and, with_or,
+    charter_changes, describe_approvals, describe_ci, describe_trusted, with_and, with_or,
 };
 
 use crate::changes::versions::second_person::missing_consent;
@@ -152,6 +152,7 @@ pub(super) fn phrase(change: &RuleChange) -> String {
         RuleChange::MoreMerges => {
             "more merges now keep their approvals without a new review".to_owned()
         }
+        RuleChange::MoreTrust(trusted) => format!("from now on, {}", describe_trusted(trusted)),
         RuleChange::LinesBegin => {
             "two changes of one file now keep their approvals if their lines merge, and a check \
              tests the result"

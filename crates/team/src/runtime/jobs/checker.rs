@@ -21,6 +21,7 @@ use super::closed_ports::waits_for_approvals;
 use super::company::Checks;
 use super::deletions::{due_on_deletions, nothing_to_test};
 use super::early_runs::{EarlyRuns, RenewalTurns, awaited_runs};
+use super::exempt_changes::{Examined, exempt_changes};
 use super::files::CheckFiles;
 use super::job::Job;
 use super::launcher::{Launcher, Purpose};
@@ -87,6 +88,7 @@ pub struct Checker {
     postponed: BTreeMap<EntryId, Postponed>,
     /// The open proposals that match their objects.
     bound: BTreeSet<EntryId>,
+    examined: Examined,
     renewal_turns: RenewalTurns,
     /// The runs that had failed, and whose confirmation an approved proposal has ended.
     unconfirmed: Vec<Attempt>,
@@ -131,6 +133,7 @@ impl Checker {
             given_up: BTreeMap::new(),
             postponed: BTreeMap::new(),
             bound: BTreeSet::new(),
+            examined: Examined::default(),
             renewal_turns: RenewalTurns::default(),
             unconfirmed: Vec::new(),
         }
@@ -238,6 +241,7 @@ impl Checker {
         awaited: &BTreeSet<Slot>,
         now: i64,
     ) -> Result<Vec<CheckNews>> {
+        self.raise_doubts(writer, now)?;
         let mut news = Vec::from_iter(self.report_on_deletion(writer, now)?);
         while news.len() < self.jobs
             && let Some(check) = self.next_check(writer, awaited, now)?
@@ -261,6 +265,28 @@ impl Checker {
         };
         given_up.publish(&writer.session().repo, writer.member());
         Ok(news)
+    }
+
+    /// Signs why exempt changes need their approvals all the same.
+    fn raise_doubts(&mut self, writer: &mut Writer, now: i64) -> Result<()> {
+        let session = writer.session();
+        let (_, charter) = session.charter()?;
+        let changes = exempt_changes(&session.loaded.tally, charter, writer.member());
+        if changes.is_empty() {
+            return Ok(());
+        }
+        let runs_early = charter.ci_checks().next().is_none()
+            && Machine::of(self, session, now)?.runs_unapproved();
+        let doubts = self.examined.doubts(session, &changes, |first| {
+            !runs_early || matches!(self.postponed.get(&first), Some(Postponed::OnceApproved))
+        });
+        if doubts.is_empty() {
+            return Ok(());
+        }
+        for doubt in doubts {
+            writer.append(vec![doubt], None)?;
+        }
+        writer.finish(&[])
     }
 
     /// Returns the check to start, and renews its change if that is needed. `None` if none is due.
@@ -444,6 +470,8 @@ impl Checker {
         let name = &check.1;
         let tally = &writer.session().loaded.tally;
         if waits_for_approvals(tally, proposal, error) {
+            // An exempt change gets its doubt in the next tick, which no entry would bring about.
+            self.is_waiting |= tally.relies_on_trust(proposal);
             self.postponed
                 .insert(tally.first_version(proposal), Postponed::OnceApproved);
             return Ok(CheckNews {

@@ -224,7 +224,7 @@ impl Launcher {
             if self.keeping == Keeping::Everything {
                 note_on_reuse = WARM_NOTE;
             }
-            let file = repo.common_cache()?.join(format!("{check}.services.json"));
+            let file = Services::file_of(repo, check)?;
             services = Some(Services::open(repo, file, &format!("{:?}", launch.words))?);
         }
         let mut request = self.options.direct_request(repo, words)?;

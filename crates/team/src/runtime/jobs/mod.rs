@@ -11,6 +11,7 @@ mod deletions;
 mod due;
 mod early_runs;
 mod editable_installs;
+pub mod exempt_changes;
 mod extra_files;
 mod files;
 mod fixed_directory;

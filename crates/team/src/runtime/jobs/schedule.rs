@@ -308,5 +308,6 @@ fn gets_early_test(tally: &Tally, id: EntryId) -> bool {
     let is_tested = tally
         .versions(id)
         .any(|other| other != id && !tally.check_results(other).is_empty());
-    !is_tested && !follows_unapproved_changes(tally, id)
+    let is_about_to_land = tally.relies_on_trust(id) && tally.is_reviewed(id);
+    is_about_to_land || (!is_tested && !follows_unapproved_changes(tally, id))
 }

@@ -6,9 +6,10 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
+use git_quorum_core::charter::CheckName;
 use git_quorum_core::id::{Digest, Oid};
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::with_or;
@@ -102,6 +103,12 @@ impl Need {
 }
 
 impl Record {
+    /// Without a record the need is unknown, so an early run that skips tests is no pass.
+    fn read(file: &Path) -> Self {
+        let bytes = fs::read(file).unwrap_or_default();
+        serde_json::from_slice(&bytes).unwrap_or_default()
+    }
+
     fn add(&mut self, sample: Sample) {
         let is_open = sample.closed_ports.is_empty();
         let partner = self
@@ -147,6 +154,18 @@ impl Record {
 }
 
 impl Services {
+    /// Returns the file in which a clone keeps its record of a check.
+    pub(super) fn file_of(repo: &Repo, check: &CheckName) -> Result<PathBuf> {
+        Ok(repo.common_cache()?.join(format!("{check}.services.json")))
+    }
+
+    /// Returns whether the user or a pair has said that the tests of a check need a service.
+    pub(super) fn are_needed(repo: &Repo, check: &CheckName) -> Result<bool> {
+        let record = Record::read(&Self::file_of(repo, check)?);
+        let setting = TestSettings::of(repo)?.need_service();
+        Ok(setting.unwrap_or(matches!(record.need, Need::Service { .. })))
+    }
+
     /// `file` holds the record, and `line` is the command of the check.
     pub fn open(repo: &Repo, file: PathBuf, line: &str) -> Result<Self> {
         Ok(Self {
@@ -212,9 +231,7 @@ impl Services {
 
     fn edit<T>(&self, edit: impl FnOnce(&mut Record) -> T) -> T {
         let _guard = EDITING.lock().unwrap_or_else(PoisonError::into_inner);
-        // Without a record the need is unknown, so an early run that skips tests is no pass.
-        let bytes = fs::read(&self.file).unwrap_or_default();
-        let mut record: Record = serde_json::from_slice(&bytes).unwrap_or_default();
+        let mut record = Record::read(&self.file);
         if record.command.replace(self.command) != Some(self.command) {
             record.samples.clear();
         }

@@ -531,10 +531,10 @@ impl<'a> TeamPlan<'a> {
         }
         if let [ledger] = find_ledgers(self.repo)?.as_slice()
             && let Some(first) = load(self.repo, *ledger, Trust::Cache)?.first_charter()
-            && first.version() == Version::THREE
-            && self.request.approvals.is_none()
+            && (first.version() == Version::FIVE
+                || (first.version() == Version::THREE && self.request.approvals.is_none()))
         {
-            return Ok(Version::THREE);
+            return Ok(first.version());
         }
         Ok(Version::HIGHEST)
     }
