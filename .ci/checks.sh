@@ -111,16 +111,15 @@ check_users() {
     tests/users/run "$program"
 }
 
-# The program of the last release works beside this one, as a member, a gate and a panel. The last one
-# that lacks format 5 refuses such a ledger.
+# The program of the last release works beside this one, as a member, a gate and a panel. It refuses
+# a ledger of format 6.
 check_earlier() {
-    local earlier before_format_5
+    local earlier
     earlier=$(.ci/released-program "$cache/releases")
-    before_format_5=$(.ci/released-program "$cache/releases" 0.8.0-97135239)
     build_program
     tests/released/beside-sightings "$earlier" "$program"
     tests/released/in-a-new-team "$earlier" "$program"
-    tests/released/in-a-later-format "$before_format_5" "$program"
+    tests/released/in-a-later-format "$earlier" "$program"
     tests/released/with-approvers "$earlier" "$program"
     tests/released/with-a-box "$earlier" "$program"
     tests/released/with-a-watcher "$earlier" "$program"

@@ -10,7 +10,7 @@ from .merging import Conflict
 from .objects import Malformed, Missing, NoDigest, Objects
 from .renewals import Renewal, commits_of
 from .starts import Book
-from .trust import APPROVAL_NAME, must_list_approval
+from .trust import APPROVAL_NAME, hides_untrusted_path, must_list_approval
 
 if TYPE_CHECKING:
     from verify import Ledger, Statement
@@ -24,6 +24,8 @@ class Comparison(StrEnum):
 
 def has_its_fields(objects: Objects, ledger: Ledger, decision: Statement) -> bool:
     """Checks `rewrite`, `touches` and both digests."""
+    if hides_untrusted_path(objects, decision):
+        return False
     said = decision.said
     old = commit_of(objects, said["from"])
     new = commit_of(objects, said["to"])

@@ -48,6 +48,16 @@ def must_list_approval(objects: Objects, ledger: Ledger, proposal: Statement, co
     return not all(is_trusted_change(objects, proposal.charter, ledger.proposals[first].said) for first in firsts)
 
 
+def hides_untrusted_path(objects: Objects, proposal: Statement) -> bool:
+    """Checks whether a proposal leaves out `approval` although its own commits differ in an untrusted path."""
+    said = proposal.said
+    if not proposal.charter.has_trust or APPROVAL_NAME in said["touches"]:
+        return False
+    trust = proposal.charter.trust
+    records = records_between(objects, commit_of(objects, said["from"]), commit_of(objects, said["to"]))
+    return not all(is_trusted_path(trust["trusted"], trust["except"], record.path) for record in records)
+
+
 def hides_approval(objects: Objects, first: Statement) -> bool:
     """Checks whether a first version leaves out `approval` although its own charter does not trust its change."""
     if not first.charter.has_trust or APPROVAL_NAME in first.said["touches"]:

@@ -15,3 +15,4 @@ mod oracle;
 mod simulator;
 mod snapshot;
 mod stacks;
+mod trust;

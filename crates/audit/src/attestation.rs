@@ -64,6 +64,11 @@ impl SourceSummary {
         self.levels_with("ORG_SOURCE_OVERRIDE".to_owned())
     }
 
+    /// The same as `SourceSummary::levels`, for a decision that no person had to approve.
+    pub fn levels_by_trust(&self) -> Vec<String> {
+        self.levels_with("ORG_SOURCE_TRUSTED_PATHS".to_owned())
+    }
+
     /// The same as `SourceSummary::levels`, for a decision that rests on these approvals.
     pub fn levels_by_approvals(&self, required: ApprovalThreshold<'_>) -> Vec<String> {
         if required.is_quorum() {

@@ -58,7 +58,9 @@ fn weaker_rules(before: &Charter, after: &Charter) -> Vec<Weakening> {
     ] {
         for old in old_list {
             let rule = Rule::of(before, old);
-            if is_kept(rule, kind, after, new_list, has_no_new_key) {
+            if is_kept(rule, kind, after, new_list, has_no_new_key)
+                || (kind == ConditionKind::Requirement && ends_with_trust(rule, after))
+            {
                 continue;
             }
             let is_for_people = kind == ConditionKind::Requirement && rule.holders().all(is_person);
@@ -77,6 +79,18 @@ fn weaker_rules(before: &Charter, after: &Charter) -> Vec<Weakening> {
         }
     }
     found
+}
+
+/// Returns whether a later charter ends all trust, and each of its approvers alone would satisfy an old
+/// requirement. That one has then only mattered for exempt changes.
+fn ends_with_trust(old: Rule<'_>, after: &Charter) -> bool {
+    let mut approvers = after.approval_of_changes().holders();
+    !old.charter.trust().is_empty()
+        && after.trust().is_empty()
+        && !old.condition.charter
+        && !old.condition.not_author
+        && old.condition.count == 1
+        && approvers.all(|approver| old.holders().any(|holder| holder.name == approver.name))
 }
 
 /// Returns whether one of the `conditions` of a later charter does the work of an old rule.

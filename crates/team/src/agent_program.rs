@@ -3,6 +3,22 @@
 use git_quorum_core::id::EntryId;
 use serde::{Deserialize, Serialize};
 
+/// The names of files that agent programs obey, beside those that begin with a dot.
+pub const OBEYED: [&str; 12] = [
+    "agent.md",
+    "agents.md",
+    "agents.override.md",
+    "claude.md",
+    "claude.local.md",
+    "crush.json",
+    "crush.md",
+    "gemini.md",
+    "opencode.json",
+    "opencode.jsonc",
+    "qwen.md",
+    "warp.md",
+];
+
 /// The word of a command that stands for the id of a conversation.
 pub(crate) const CONVERSATION: &str = "{conversation}";
 

@@ -20,7 +20,8 @@ use crate::cli::{CommandResult, other_ledger, shell, texts};
 ///
 /// Its property ORG_SOURCE_QUORUM_3_OF_4 says that 3 of 4 members had to agree to the decision.
 /// Under an approval rule it is ORG_SOURCE_APPROVALS_1_OF_2, for one of two holders. A decision
-/// that rests on an override has ORG_SOURCE_OVERRIDE instead.
+/// that rests on an override has ORG_SOURCE_OVERRIDE instead, and one that needed no approval has
+/// ORG_SOURCE_TRUSTED_PATHS.
 ///
 /// For a branch in pull-request mode, the statement has the type urn:git-quorum:merges:v1 instead. It
 /// counts backed changes and acknowledged gaps, and claims no level.

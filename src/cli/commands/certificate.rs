@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_repository::wording::override_clause;
+use git_quorum_repository::wording::{override_clause, trust_clause};
 use git_quorum_team::evidence::certificate::{Certified, write_certificate};
 
 use crate::cli::reply::{never, reply};
@@ -51,7 +51,7 @@ fn written_text(written: &Certified) -> String {
         written.proposal.short(),
         written.quorum,
         written.keys.len(),
-        override_clause(&written.overridden_by),
+        override_clause(&written.overridden_by) + &trust_clause(written.trusted),
         written.subject,
         Untrusted(&written.title).last_field(),
         written.charter

@@ -19,6 +19,7 @@ use git_quorum_team::changes::agenda::one_change::ChangeTask;
 use git_quorum_team::changes::agenda::task::{Task, TaskKind};
 use git_quorum_team::changes::attention::needs_in_ledger;
 use git_quorum_team::changes::discussion::charter_difference::charter_difference;
+use git_quorum_team::changes::discussion::spot_checks::Drawn;
 use git_quorum_team::changes::forge::branches::{ForgeBranchView, forge_branches};
 use git_quorum_team::changes::standing::dormant::dormant_count;
 use git_quorum_team::changes::standing::lists::changes_with_agents;
@@ -133,6 +134,10 @@ pub(crate) struct Listed {
     /// The member's changes that wait for the change that they are built on. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     stacked: Vec<ListedStack>,
+    /// The latest changes that have landed by their trusted paths, and on which this approver has given no
+    /// verdict. They are no tasks. Absent if there are none, with --wait, and in `prime`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unread: Option<Bounded<Drawn>>,
     /// The member's open changes, and whom each waits for. Absent if there are none, beside tasks,
     /// and in `prime`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -231,6 +236,7 @@ impl Listed {
             tasks: agenda.tasks.map(|task| with_command(task, outvotable)),
             waiting: agenda.waiting,
             stacked: stacked.collect(),
+            unread: agenda.unread,
             dormant: None,
             own: Vec::new(),
             with_agents: Vec::new(),
@@ -445,7 +451,12 @@ fn text_with_panel(listed: &WithPanel<Listed>, room: usize) -> Text {
 fn text_with_needs(listed: &Listed, room: usize) -> Text {
     let Some(needs) = &listed.for_owner else {
         let troubles = texts::request::troubles(&listed.forge_branches);
-        return Text::lines(std::iter::once(text(listed, room)).chain(troubles));
+        let unread = listed.unread.iter().map(unread_text);
+        return Text::lines(
+            std::iter::once(text(listed, room))
+                .chain(unread)
+                .chain(troubles),
+        );
     };
     let mut lines = Vec::new();
     if !listed.tasks.shown.is_empty() || !listed.stacked.is_empty() {
@@ -582,6 +593,21 @@ fn waiting_text(waiting: usize) -> Option<String> {
         1 => Some("1 proposal waits for others".to_owned()),
         more => Some(format!("{more} proposals wait for others")),
     }
+}
+
+fn unread_text(unread: &Bounded<Drawn>) -> Text {
+    let mut lines = vec![Text::from(
+        "landed without you, to read when you like (approve one to clear it):",
+    )];
+    for change in &unread.shown {
+        let title = quoted_title(&change.title, TITLE_CHARS);
+        lines.push(Text::from(format!(
+            "  {title}: git quorum show {}",
+            change.change_id.short()
+        )));
+    }
+    lines.extend(Text::left_out(unread.more, "more: git quorum next --all"));
+    Text::lines(lines)
 }
 
 /// The tasks that fit in `room` characters, how many more there are, and how much waits for others.
@@ -752,6 +778,7 @@ mod tests {
                 tasks: Bounded::first(tasks.collect(), TASKS_SHOWN),
                 waiting,
                 stacked: Vec::new(),
+                unread: None,
             },
             &BTreeMap::new(),
         )

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_repository::wording::{counted, override_clause};
+use git_quorum_repository::wording::{counted, override_clause, trust_clause};
 use git_quorum_team::SHOWN;
 use git_quorum_team::evidence::audited_decision::AuditedDecision;
 use git_quorum_team::evidence::derivation::Detail;
@@ -216,7 +216,7 @@ fn decision_line(decision: &AuditedDecision) -> String {
         .renewed_by
         .as_ref()
         .map_or(String::new(), |member| format!(", renewed by {member}"));
-    let overridden = override_clause(&decision.overridden_by);
+    let overridden = override_clause(&decision.overridden_by) + &trust_clause(decision.trusted);
     format!(
         "  decision {} {:#}: {} (proposed by {}{renewed}, round {}){overridden}{unchecked}{merges}",
         decision.proposal.short(),

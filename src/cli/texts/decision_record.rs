@@ -7,7 +7,7 @@ use git_quorum_core::consensus::{ConditionKind, ConditionReport};
 use git_quorum_core::ledger::{Round, Verdict};
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{
-    approved_by, kind_name, override_clause, with_and, with_commas, with_or,
+    approved_by, kind_name, override_clause, trust_clause, with_and, with_commas, with_or,
 };
 use git_quorum_team::Bounded;
 use git_quorum_team::changes::messages::repeated::Repeated;
@@ -75,7 +75,15 @@ pub(crate) fn events(facts: &ProposalFacts, times: Times) -> Vec<Event> {
     for repeated in Repeated::all_in(&facts.checks) {
         events.push(check(&repeated, times));
     }
-    if let Some(rule) = &facts.rule {
+    if facts
+        .decision
+        .as_ref()
+        .is_some_and(|decision| decision.trusted)
+    {
+        events.push(Event::new(
+            "it needs no approval, because it changes only trusted paths".to_owned(),
+        ));
+    } else if let Some(rule) = &facts.rule {
         let holders = with_or(&rule.holders);
         events.push(Event::new(format!(
             "it needs the approval of {} ({holders})",
@@ -114,7 +122,7 @@ pub(crate) fn merge_words(fact: &MergeFact) -> String {
             files(left_out)
         ));
     }
-    let approved = approved_by(&fact.approvals, &fact.overridden_by);
+    let approved = approved_by(&fact.approvals, &fact.overridden_by) + &trust_clause(fact.trusted);
     parts.push(format!("change {} {approved}", fact.change_id.short()));
     let mut text = parts.join("; ");
     for (check, by) in &fact.checks {
@@ -189,9 +197,10 @@ fn timing_and_reason(is_known_to_votes: bool, reason: &str) -> String {
     format!("{timing}{colon}{}", Untrusted(reason).last_field())
 }
 
-/// Says that a decision rests on an override, and who approved only afterwards. Empty otherwise.
+/// Says that a decision rests on an override or on trusted paths, and who approved only afterwards.
+/// Empty otherwise.
 pub(crate) fn grounds_clause(decision: &DecisionFact) -> String {
-    let mut text = override_clause(&decision.overridden_by);
+    let mut text = override_clause(&decision.overridden_by) + &trust_clause(decision.trusted);
     if !decision.approved_later.is_empty() {
         text += &format!(
             "; {} approved only afterwards",

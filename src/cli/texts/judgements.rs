@@ -7,6 +7,7 @@ use git_quorum_core::ledger::{Statement, Verdict};
 use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::discussion::earlier_rejections::Link;
+use git_quorum_team::changes::discussion::finding_state::TrackedFinding;
 use git_quorum_team::changes::messages::relayed::Relayed;
 use git_quorum_team::changes::messages::repeated::Repeated;
 use git_quorum_team::changes::reading::earlier_changes::{EarlierChange, SignedText};
@@ -20,11 +21,13 @@ use crate::cli::style::Role;
 /// The short form cuts the text of an approval or a passed check after this many characters.
 const SUPPORT_CHARS: usize = 240;
 
-/// Adds a review, a comment or a report. `version` is the proposal that is shown.
+/// Adds a review, a comment or a report. `version` is the proposal that is shown. A review leaves out the
+/// `findings` that the page lists with their ids.
 pub(super) fn add_judgement(
     page: &mut Page,
     repeated: &Repeated<'_, JudgementView>,
     version: EntryId,
+    findings: &[TrackedFinding],
 ) {
     let judgement = repeated.first;
     let limit = match &judgement.statement {
@@ -37,7 +40,10 @@ pub(super) fn add_judgement(
         Statement::Review(review) => {
             let mut evidence = review.evidence.clone();
             evidence.retain(|line| page.is_full || !line.starts_with(REJECTIONS_SHOWN));
-            let words = Untrusted(&review.text).barred() + &entry::evidence(&evidence);
+            let listed = Vec::from_iter(findings.iter().map(|tracked| tracked.finding.to_string()));
+            let mut lines = Vec::from_iter(review.text.split('\n'));
+            lines.retain(|line| !listed.iter().any(|finding| finding == line));
+            let words = Untrusted(&lines.join("\n")).barred() + &entry::evidence(&evidence);
             let adds_nothing = words.is_empty() && !judgement.is_taken_back;
             match review.verdict {
                 // The proposal's summary already names all approvers.

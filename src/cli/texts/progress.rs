@@ -6,7 +6,7 @@ use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::ConditionKind;
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_repository::wording::with_and;
+use git_quorum_repository::wording::{TRUSTED_PATHS, with_and};
 use git_quorum_team::changes::agenda::progress::{Complaint, Progress};
 use git_quorum_team::changes::checks::test_result::{TestResult, TestedAs};
 use git_quorum_team::changes::discussion::findings::Finding;
@@ -186,6 +186,9 @@ fn landed(progress: &Progress) -> String {
         None if view.to.is_none() => format!("deleted {branch}"),
         None => return format!("{branch} has all of it already, from another change"),
     }];
+    if view.status.trusted {
+        parts.push(TRUSTED_PATHS.to_owned());
+    }
     let approvals = with_and(super::proposal::approvers(view));
     if !approvals.is_empty() {
         parts.push(format!("approved by {approvals}"));

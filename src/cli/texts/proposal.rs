@@ -7,7 +7,9 @@ use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::{ConditionKind, ConditionReport, Need, RoundReport};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_repository::wording::{approval_count, counted, with_and, with_commas, with_or};
+use git_quorum_repository::wording::{
+    TRUSTED_PATHS, approval_count, counted, with_and, with_commas, with_or,
+};
 use git_quorum_team::changes::checks::failures::FailedCheck;
 use git_quorum_team::changes::discussion::objection::ObjectionView;
 use git_quorum_team::changes::messages::relayed::Relayed;
@@ -104,7 +106,17 @@ pub(crate) fn lines_with(proposal: &ProposalView, end: &str) -> Text {
         }
         text.push_str(&format!("built on {lower}, "));
     }
-    text.push_str(&approval_count(approvals.len(), proposal.quorum));
+    if status.trusted {
+        text.push_str(TRUSTED_PATHS);
+    } else {
+        text.push_str(&approval_count(approvals.len(), proposal.quorum));
+    }
+    if let Some(doubt) = &status.doubt {
+        text.push_str(&format!(
+            " ({TRUSTED_PATHS}, but {})",
+            Untrusted(doubt).quoted()
+        ));
+    }
     let mut support = own_approvals(proposal);
     support.extend(Relayed::phrases(&status.relayed));
     if !support.is_empty() {

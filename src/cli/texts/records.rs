@@ -6,7 +6,7 @@ use std::iter::once;
 
 use git_quorum_audit::account::Fate;
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_repository::wording::{counted, with_and, with_commas};
+use git_quorum_repository::wording::{TRUSTED_PATHS, counted, with_and, with_commas};
 use git_quorum_team::evidence::records::{
     ApprovalBasis, ChangeException, ChangeRecord, CheckRecord, ExceptionKind, Finding, KnownDefect,
     ModelApproval, PersonApproval, Weight,
@@ -135,6 +135,7 @@ pub(crate) fn other_people(record: &ChangeRecord) -> Option<String> {
 pub(crate) fn required_approvers(record: &ChangeRecord) -> Option<String> {
     let quorum = record.quorum?;
     Some(match &record.approval_rule {
+        _ if record.trusted => format!("none: {TRUSTED_PATHS}"),
         Some(rule) => rule.text.clone(),
         None => format!("{} of {}", quorum.needed, counted(quorum.voters, "voter")),
     })

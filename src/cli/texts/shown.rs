@@ -214,7 +214,7 @@ fn add_discussion(page: &mut Page, about: &AboutProposal, material: &ReviewMater
     }
     for repeated in Repeated::all_in(&about.judgements.shown) {
         if !matches!(repeated.first.statement, Statement::Check(_)) {
-            add_judgement(page, &repeated, about.proposal.id);
+            add_judgement(page, &repeated, about.proposal.id, &material.model_findings);
         }
     }
     add_model_findings(page, about, material);
@@ -267,7 +267,7 @@ fn add_checks(page: &mut Page, about: &AboutProposal) {
     page.lines(proposal::conditions(&about.proposal.conditions));
     for repeated in Repeated::all_in(&about.judgements.shown) {
         if matches!(repeated.first.statement, Statement::Check(_)) {
-            add_judgement(page, &repeated, about.proposal.id);
+            add_judgement(page, &repeated, about.proposal.id, &[]);
         }
     }
 }

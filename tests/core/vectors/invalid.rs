@@ -49,6 +49,7 @@ pub fn all(valid: &Valid) -> Vec<Case> {
     invalid_policy::add(&mut cases);
     invalid_forge::add(&mut cases);
     super::approval::add_invalid(&mut cases);
+    super::trust::add_invalid(&mut cases);
     cases.list
 }
 

@@ -282,6 +282,87 @@ pub fn of_version_3() -> Value {
     json!({"merges": merges})
 }
 
+/// Lists whose insertions share lines, with the results of version 3 and of version 6.
+const CASES_OF_VERSION_6: &[(&str, &str, [Option<&str>; 2])] = &[
+    (
+        "both add a heading, an entry and an empty line",
+        "a, H,,N,,a, a, H,,Y,,a,",
+        [None, Some("H,,N,Y,,a,")],
+    ),
+    (
+        "two decisions have added entries",
+        "a, H,N,a, a, H,Y,a, H,Z,Y,a,",
+        [None, Some("H,N,Z,Y,a,")],
+    ),
+    (
+        "both end with the same line",
+        "a, N,E,a, a, Y,E,a,",
+        [None, Some("N,Y,E,a,")],
+    ),
+    (
+        "they share only an empty line",
+        "a, N,,a, a, Y,,a,",
+        [Some("N,,Y,,a,"); 2],
+    ),
+    (
+        "the change has only the heading",
+        "a, H,a, a, H,Y,a,",
+        [None; 2],
+    ),
+    (
+        "the decision has only the heading",
+        "a, H,N,a, a, H,a,",
+        [None; 2],
+    ),
+    (
+        "the decision has only empty lines of its own",
+        "a, H,N,a, a, H,,a,",
+        [None; 2],
+    ),
+    (
+        "they share a line in the middle",
+        "a, H,N,M,O,a, a, H,Y,M,Z,a,",
+        [None; 2],
+    ),
+    (
+        "the entry of the change was reverted",
+        "a, H,N,a, a, H,N,a, H,Y,a,",
+        [None; 2],
+    ),
+    (
+        "the heading was reverted",
+        "a, H,N,a, a, H,Y,a, a,",
+        [None; 2],
+    ),
+    (
+        "the heading was renamed for a release",
+        "a, H,N,a, a, H,Y,a, R,Y,a,",
+        [None; 2],
+    ),
+    (
+        "the last entry has no line feed",
+        "a, a,H,N a, a,H,Y,",
+        [None; 2],
+    ),
+];
+
+/// Returns the contents of `merges-version-6.json`. Panics if the program finds another result.
+pub fn of_version_6() -> Value {
+    let mut merges = Vec::new();
+    for (about, contents, [earlier, later]) in CASES_OF_VERSION_6 {
+        for (version, merging, result) in [
+            (3, Merging::List, earlier),
+            (6, Merging::ListWithHeadings, later),
+        ] {
+            let mut item = case(merging, about, contents, *result);
+            item["list"] = json!(true);
+            item["version"] = json!(version);
+            merges.push(item);
+        }
+    }
+    json!({"merges": merges})
+}
+
 fn case(merging: Merging, about: &str, contents: &str, result: Option<&str>) -> Value {
     let texts: Vec<_> = contents.split(' ').map(with_line_feeds).collect();
     let files: Vec<_> = texts.iter().map(String::as_bytes).collect();

@@ -17,6 +17,7 @@ pub mod ledgers;
 mod merges;
 mod paths;
 pub mod proofs;
+mod trust;
 pub mod valid;
 mod valid_forge;
 pub mod walks;
@@ -44,6 +45,11 @@ pub fn files() -> BTreeMap<String, Vec<u8>> {
             "merges-version-3.json".to_owned(),
             pretty(&merges::of_version_3()),
         ),
+        (
+            "merges-version-6.json".to_owned(),
+            pretty(&merges::of_version_6()),
+        ),
+        ("trusted-paths.json".to_owned(), pretty(&trust::paths())),
         ("moves.json".to_owned(), pretty(&merges::moves())),
         ("paths.json".to_owned(), pretty(&paths::all())),
     ]);

@@ -71,6 +71,7 @@ pub fn all() -> Valid {
     add_second_upgrade(&mut valid);
     super::valid_forge::add(&mut valid);
     super::approval::add_valid(&mut valid);
+    super::trust::add_valid(&mut valid);
     valid.time = time;
     valid
 }

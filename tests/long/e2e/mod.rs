@@ -26,6 +26,7 @@ mod equal_edits;
 mod events;
 mod failed_runs;
 mod failure_logs;
+mod false_exemptions;
 mod faulty_member;
 mod fetching;
 mod first_commands;

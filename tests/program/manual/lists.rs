@@ -12,6 +12,7 @@ use super::generated::check;
 use super::read;
 
 const GUARDED: &str = "crates/team/src/charter/guarded_files.rs";
+const AGENTS: &str = "crates/team/src/agent_program.rs";
 const WIDTH: usize = 96;
 
 /// Returns the first group of each match. There must be one.
@@ -81,7 +82,7 @@ fn the_files_that_guards_know_are_listed() {
     check_list(
         "reference/guards",
         "guarded files",
-        words(&constants(GUARDED, r"\w+")),
+        words(&(constants(GUARDED, r"\w+") + &constants(AGENTS, "OBEYED"))),
     );
 }
 
@@ -127,7 +128,7 @@ fn the_tools_and_settings_that_reach_a_test_are_listed() {
 
 #[test]
 fn the_names_that_matter_to_a_review_are_listed() {
-    let renamed = constants(GUARDED, "OBEYED")
+    let renamed = constants(AGENTS, "OBEYED")
         + &constants(
             "crates/panel/src/reviewer/export.rs",
             "TOOL_SETTINGS|WORD_FILE",

@@ -72,7 +72,9 @@ impl Tally {
         for id in waiting {
             if let Some(node) = self.dag.charter(self.charter_in_force())
                 && let Some(change) = self.ref_change(*id)
-                && self.proposal(*id).is_some_and(|first| first.slot != *slot)
+                && self.proposal(*id).is_some_and(|first| {
+                    first.slot != *slot && self.can_be_accepted(self.charter_in_force(), first)
+                })
                 && can_be_checked_in_batch(&node.charter, change)
             {
                 parts.push(*id);

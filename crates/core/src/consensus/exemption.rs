@@ -1,6 +1,8 @@
 //! Proposals that need no approval because they change only trusted paths (`ledger-spec/trust.md`,
 //! sections 4 and 6). Believes what a proposal says about its paths.
 
+use std::fmt;
+
 use super::acceptance::Conditions;
 use super::early_success::parse_early_success;
 use super::renewal::is_plain_move;
@@ -21,6 +23,18 @@ pub enum Doubt<'a> {
     EarlySuccess(&'a MemberName),
     /// This approver has rejected the change, or one that it replaces.
     Rejection(&'a MemberName),
+}
+
+impl fmt::Display for Doubt<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Signed(member, reason) => write!(f, "{member} says that {reason}"),
+            Self::EarlySuccess(member) => {
+                write!(f, "{member} can finish its tests only after an approval")
+            }
+            Self::Rejection(member) => write!(f, "{member} has rejected it, or an earlier version"),
+        }
+    }
 }
 
 impl<'a> Conditions<'a> {
@@ -55,8 +69,9 @@ impl<'a> Conditions<'a> {
 
     fn doubt(&self) -> Option<Doubt<'a>> {
         let tally = self.tally;
-        let versions = tally.versions(self.proposal.id);
-        for (entry, comment) in versions.flat_map(|version| tally.comments(version)) {
+        let first = tally.first_version(self.proposal.id);
+        let carriers = tally.versions(first).chain(tally.batches_with(first));
+        for (entry, comment) in carriers.flat_map(|carrier| tally.comments(carrier)) {
             if let Some(reason) = comment.text.strip_prefix(NEEDS_APPROVAL) {
                 return Some(Doubt::Signed(&entry.member, reason));
             }

@@ -2,6 +2,7 @@
 //! one version of a proposal counts for all versions (`ledger-spec/deciding.md`, section 2,
 //! "Renewals").
 
+use super::acceptance::Conditions;
 use super::discount::Discount;
 use super::slot::Slot;
 use super::tally::{Proposal, Tally};
@@ -150,16 +151,43 @@ impl Tally {
 
     /// Returns whether a proposal has the approvals that the charter in force asks for. Leaves out
     /// checks, because a renewal needs new ones.
+    ///
+    /// A version under a charter with other requirements does not say what it needs now, so its renewals
+    /// answer for it. While there is none, the approval rule does: somebody has to make that renewal.
     pub fn is_reviewed(&self, id: EntryId) -> bool {
-        self.conditions_in_force(id)
-            .is_some_and(|conditions| conditions.that_stand().are_approvals_met())
+        let Some(conditions) = self.conditions_in_force(id).map(Conditions::that_stand) else {
+            return false;
+        };
+        if conditions.is_batch()
+            || conditions.has_same_scopes()
+            || conditions.proposal.is_for_forge()
+        {
+            return conditions.are_approvals_met();
+        }
+        let versions = self
+            .versions(id)
+            .filter_map(|version| self.conditions_in_force(version));
+        let renewals = Vec::from_iter(versions.filter(Conditions::has_same_scopes));
+        if renewals.is_empty() {
+            return self.slot_for_renewal(id).is_some()
+                && conditions.has_approvals(None)
+                && conditions.objections().is_empty();
+        }
+        renewals
+            .into_iter()
+            .any(|renewal| renewal.that_stand().are_approvals_met())
     }
 
-    /// Returns whether a proposal and each undecided change below it are [reviewed](Self::is_reviewed),
-    /// and none of them [relies on trust](Self::relies_on_trust).
+    /// Returns whether this very version, and each undecided change below it, has all approvals that the
+    /// charter in force asks for. Trusted paths are no approval.
     pub fn has_all_approvals(&self, id: EntryId) -> bool {
         let mut changes = std::iter::once(id).chain(self.undecided_below(id));
-        changes.all(|change| self.is_reviewed(change) && !self.relies_on_trust(change))
+        changes.all(|change| {
+            let conditions = self.conditions_in_force(change).map(Conditions::that_stand);
+            conditions.is_some_and(|conditions| {
+                conditions.are_approvals_met() && !conditions.relies_on_trust()
+            })
+        })
     }
 
     /// Checks what a renewal needs beyond other proposals. `slot` and `root` are those of the
@@ -197,7 +225,7 @@ impl Tally {
 
     /// Returns whether a charter could accept a proposal, with the approvals and checks that it asks
     /// for.
-    fn can_be_accepted(&self, charter: EntryId, proposal: &Proposal) -> bool {
+    pub(super) fn can_be_accepted(&self, charter: EntryId, proposal: &Proposal) -> bool {
         let conditions = self.conditions(charter, proposal);
         conditions.is_some_and(|conditions| conditions.can_be_met())
     }

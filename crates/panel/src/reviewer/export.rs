@@ -12,7 +12,7 @@ use git_quorum_core::id::Oid;
 use git_quorum_repository::repo::{Objects, Scratch, TreeFile, fold, remove_all};
 use git_quorum_repository::signer::new_nonce;
 use git_quorum_team::Error;
-use git_quorum_team::charter::guarded_files::OBEYED;
+use git_quorum_team::agent_program::OBEYED;
 use git_quorum_team::file::{create_private_directory, directory_of, replace};
 
 use super::fingerprint::fingerprint;

@@ -31,6 +31,7 @@ pub use changes::effect::{
 };
 pub use changes::file_plan::FileConflict;
 pub use changes::lineage::NamedCommit;
+pub use changes::overlap::text_of;
 pub use changes::overlap::{Overlap, overlap};
 pub use changes::renewal::RenewalCommit;
 pub use changes::renewal::{commit_message, is_well_formed, well_formed_author};

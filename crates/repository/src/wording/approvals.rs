@@ -50,6 +50,17 @@ pub fn override_clause<'a>(overriders: impl IntoIterator<Item = &'a MemberName>)
     format!("; OVERRIDE by {names} in place of the required approvals")
 }
 
+/// Why a change has needed no approval.
+pub const TRUSTED_PATHS: &str = "trusted paths";
+
+/// Returns a clause that says that a decision rests on trusted paths. Empty if it does not.
+pub fn trust_clause(is_trusted: bool) -> String {
+    if !is_trusted {
+        return String::new();
+    }
+    format!("; {TRUSTED_PATHS} in place of the required approvals")
+}
+
 /// Says who approved a change, and who overrode.
 pub fn approved_by<'a>(
     approvers: impl IntoIterator<Item = &'a MemberName>,

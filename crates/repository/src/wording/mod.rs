@@ -16,7 +16,9 @@ mod wrap;
 
 pub use approval_rules::{describe_approval_rules, describe_approvals, describe_trusted};
 pub use approvals::approval_count;
-pub use approvals::{approved_by, override_clause, required_approvers, required_signers};
+pub use approvals::{
+    TRUSTED_PATHS, approved_by, override_clause, required_approvers, required_signers, trust_clause,
+};
 pub(crate) use charter::describe_scope;
 pub use charter::{charter_changes, describe_condition};
 pub use discount::{discount_detail, discount_reason};

@@ -4,6 +4,7 @@
 use git_quorum_core::charter::PathPattern;
 
 use super::workflow::parse_paths;
+use crate::agent_program::OBEYED;
 use crate::error::Result;
 
 /// The files that decide what reviewers read. `.gitattributes` can hide files from them.
@@ -30,22 +31,6 @@ const CI_AND_AGENTS: [&str; 19] = [
     ".cursorrules",
     ".gemini/",
     ".mcp.json",
-];
-
-/// The names of files that agent programs obey, beside those that begin with a dot.
-pub const OBEYED: [&str; 12] = [
-    "agent.md",
-    "agents.md",
-    "agents.override.md",
-    "claude.md",
-    "claude.local.md",
-    "crush.json",
-    "crush.md",
-    "gemini.md",
-    "opencode.json",
-    "opencode.jsonc",
-    "qwen.md",
-    "warp.md",
 ];
 
 /// Further files of agents, which the charters of earlier releases lack. A new pattern belongs here,

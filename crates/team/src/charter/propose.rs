@@ -20,7 +20,7 @@ use super::forge::{ForgeEdit, ending_rules, unreviewed_branches, with_forge_edit
 use super::merged_lines::{Adjusted, apply_and_adjust};
 use super::policy::note_on_lists;
 use super::roles::notes_on_unused_roles;
-use super::trust::is_for_model;
+use super::trust::{check_may_trust, is_for_model};
 use super::warnings::all_charter_warnings;
 use crate::answer::Answer;
 use crate::changes::forge::ending_approvals::ended_by_charter;
@@ -271,6 +271,7 @@ fn next_charter(session: &Session, next: &NextCharter) -> Result<Adjusted> {
         return Err(Error::new(Code::NothingToPropose, message).hint(hints::show_charter()));
     }
     refuse_dead_steps(&charter)?;
+    check_may_trust(session, &charter)?;
     Ok(Adjusted {
         charter,
         note: edited.note,

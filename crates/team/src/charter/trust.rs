@@ -5,6 +5,7 @@ use git_quorum_core::charter::{
 };
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
+use git_quorum_repository::store::is_ledger_of_start;
 use git_quorum_repository::wording::with_and;
 
 use super::edit::CharterEdit;
@@ -23,8 +24,16 @@ use crate::{Code, Error, Result, Session, hints};
 const READ_BY: &str = "read-by-";
 
 /// What is never trusted unasked, beside the guarded files. Tools keep their settings and rules under
-/// names that begin with a dot, one `conftest.py` can pass all tests, and agents obey a skill.
-const FURTHER_EXCEPTIONS: [&str; 3] = [".*", "conftest.py", "skill.md"];
+/// names that begin with a dot, one `conftest.py` can pass all tests, and agents obey the others.
+const FURTHER_EXCEPTIONS: [&str; 7] = [
+    ".*",
+    "conftest.py",
+    "*instructions.md",
+    "agents.*.md",
+    "codex.md",
+    "conventions.md",
+    "skill.md",
+];
 
 const UPGRADE_FIRST: &str = "This first upgrades the ledger to format version 6, which cannot be undone. \
                              Every member, server and CI job then needs a git-quorum that knows it.";
@@ -82,6 +91,7 @@ pub fn plan_trust(session: &Session, request: &TrustRequest) -> Result<TrustPlan
     };
     let edit = CharterEdit::Several([edits, vec![CharterEdit::Trust(trust)]].concat());
     let after = edit.apply(&before, None, |_| before.removed().to_vec())?;
+    check_may_trust(session, &after)?;
     if after == before {
         let message = "The charter already trusts these paths in this way.";
         return Err(Error::new(Code::NothingToPropose, message).hint(hints::show_charter()));
@@ -256,6 +266,16 @@ pub(super) fn share_roles_of_models(
             }
         }
     }
+}
+
+/// Refuses trusted paths under a panel, whose testers would raise no doubts.
+pub(super) fn check_may_trust(session: &Session, next: &Charter) -> Result<()> {
+    if next.trust().is_empty() || !is_ledger_of_start(&session.loaded.tally) {
+        return Ok(());
+    }
+    let message = "Trusted paths are for a team with approvers, and a panel runs this ledger.";
+    let hint = Hint::words("its reviewers already approve changes without you");
+    Err(Error::new(Code::BadCharter, message).hint(hint))
 }
 
 fn check_is_model(charter: &Charter, name: &MemberName) -> Result<()> {

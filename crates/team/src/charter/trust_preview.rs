@@ -114,8 +114,8 @@ pub(super) fn preview(
         lines.push(format!("These trusted files are code: {}.", with_and(code)));
     }
     lines.push(
-        "An agent can add or change any trusted file unread. If the tests run such a file, it later runs \
-         with all their secrets."
+        "An agent can add or change any trusted file unread, and other agents may read it. If the tests \
+         run such a file, it later runs with all their secrets."
             .to_owned(),
     );
     if let Some(model) = reviewer {

@@ -192,7 +192,9 @@ fn write_summary(
     let summary = summary_of(session, context, request, key, value, since.as_ref())?;
     let tally = &session.loaded.tally;
     let grounds = grounds(tally, summary.charter, summary.decision);
-    let levels = if grounds.overriders.is_empty() {
+    let levels = if grounds.trusted {
+        summary.levels_by_trust()
+    } else if grounds.overriders.is_empty() {
         let required = tally.approval_threshold(summary.charter, summary.decision);
         let missing = || Error::internal("The charter of a decision is not here.");
         summary.levels_by_approvals(required.ok_or_else(missing)?)

@@ -53,7 +53,7 @@ fn one_person(charter: &Charter, level: u8) -> Option<String> {
     }
     Some(format!(
         "level {level} demands two people for every change, but under the charter a change can land \
-         with fewer, for example an agent's change with one approval, or by an override"
+         with fewer, for example an agent's change with one approval, by an override, or in trusted paths"
     ))
 }
 

@@ -43,6 +43,9 @@ pub struct AuditedDecision {
     /// if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overridden_by: Vec<MemberName>,
+    /// Whether it, or a part, has needed no approval because of its trusted paths. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub trusted: bool,
     /// What a tool merged line by line. Absent if it merged nothing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub merges: Vec<MergeFact>,
@@ -76,6 +79,7 @@ impl AuditedDecision {
             precommits: decision.precommits,
             approvals: Vec::from_iter(grounds.approvers),
             overridden_by: Vec::from_iter(grounds.overriders),
+            trusted: grounds.trusted,
             merges: match audit.objects {
                 ObjectCheck::Same => merges(tally, objects, id),
                 ObjectCheck::Differs(_) | ObjectCheck::Unreadable(_) => Vec::new(),

@@ -56,6 +56,10 @@ pub struct Certified {
     /// votes, and does not show this. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overridden_by: Vec<MemberName>,
+    /// Whether it has needed no approval because of its trusted paths, which the certificate does not
+    /// show either. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub trusted: bool,
 }
 
 /// The key of a voting member, in the forms that other tools read.
@@ -135,6 +139,7 @@ pub fn write_certificate(
         keyid: member.key.hex(),
         pem: pem(member.key.bytes()),
     });
+    let grounds = grounds(tally, decision.charter, proposal);
     let view = Certified {
         file: file.to_owned(),
         asked,
@@ -144,16 +149,24 @@ pub fn write_certificate(
         charter: digest.ok_or_else(missing)?,
         quorum: certificate.charter.threshold().q,
         keys: keys.collect(),
-        overridden_by: Vec::from_iter(grounds(tally, decision.charter, proposal).overriders),
+        overridden_by: Vec::from_iter(grounds.overriders),
+        trusted: grounds.trusted,
     };
     let limits = Note::ToDo(LIMITS_OF_A_CLEARANCE.to_owned());
     let limits = decided.is_for_forge().then_some(limits);
-    let rule = note_on_rule(&certificate.charter, decided.slot.subject.is_charter());
+    let rule = if grounds.trusted {
+        Some(Note::ToDo(ONLY_VOTES.to_owned()))
+    } else {
+        note_on_rule(&certificate.charter, decided.slot.subject.is_charter())
+    };
     Ok(Answer::yes(view)
         .notes(session.notes)
         .notes(limits)
         .notes(rule))
 }
+
+const ONLY_VOTES: &str = "These signatures are automatic votes, and no person had to approve. The \
+                          certificate does not prove that the paths are trusted. `git quorum verify` does.";
 
 /// Returns `None` if the voters had to approve the decision too.
 fn note_on_rule(charter: &Charter, is_about_charter: bool) -> Option<Note> {

@@ -24,6 +24,8 @@ pub enum EventKind {
     Approved,
     /// An override or a maintainer took their place.
     Overridden,
+    /// It has needed no approval, because it changes only trusted paths.
+    Trusted,
     /// Its decision differs from what was approved.
     Mismatch,
     /// Its decision could not be compared with what was approved.
@@ -46,6 +48,7 @@ impl EventKind {
         match self {
             Self::Approved => "approved",
             Self::Overridden => "overridden",
+            Self::Trusted => "trusted",
             Self::Mismatch => "mismatch",
             Self::Unread => "unread",
             Self::Gap => "gap",
@@ -156,6 +159,7 @@ impl Examination {
                 Some(DoubtKind::Mismatch) => EventKind::Mismatch,
                 Some(_) => EventKind::Unread,
                 None if record.state == ChangeState::Gap => EventKind::Gap,
+                None if record.trusted => EventKind::Trusted,
                 None if record.stand_ins().is_empty() => EventKind::Approved,
                 None => EventKind::Overridden,
             };

@@ -270,7 +270,11 @@ pub struct DecisionFact {
     /// Absent if there are none.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub overridden_by: BTreeSet<MemberName>,
-    /// The members that approved an overridden change only after its decision. Absent if there are none.
+    /// Whether it has needed no approval, because it changes only trusted paths. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub trusted: bool,
+    /// The members that approved an overridden or trusted change only after its decision. Absent if there
+    /// are none.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub approved_later: BTreeSet<MemberName>,
     /// The round of voting.
@@ -449,6 +453,7 @@ fn decision(tally: &Tally, id: EntryId, proposed: u64) -> Option<DecisionFact> {
             .map(|name| signer(tally, decision.charter, name))
             .collect(),
         overridden_by: grounds.overriders,
+        trusted: grounds.trusted,
         approved_later: grounds.late,
         round: decision.round,
         votes,

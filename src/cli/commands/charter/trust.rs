@@ -17,8 +17,8 @@ use crate::cli::{CommandResult, shell};
 
 /// Propose paths whose changes land without an approval, once their tests have passed.
 ///
-/// A change must be one commit that stays within these paths. Files that steer agents, tests or tools
-/// still need an approval, such as AGENTS.md, conftest.py and all whose names begin with a dot.
+/// A change must be one commit that stays within these paths. Some files that are known to steer agents
+/// or tools still need an approval: AGENTS.md and its like, conftest.py, and names that begin with a dot.
 ///
 /// The command first shows which of the last 50 changes would have landed so. It upgrades a ledger of
 /// an earlier format to version 6, which cannot be undone.

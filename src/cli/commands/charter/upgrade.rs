@@ -40,8 +40,8 @@ pub(crate) const EXAMPLES: Examples = &[
         "Propose the next step towards version 3, which has linear history and objections.",
     ),
     (
-        "git quorum charter upgrade --format 5",
-        "Propose the next step towards version 5, which has --approvals and public stacks.",
+        "git quorum charter upgrade --format 6",
+        "Propose the next step towards version 6, which has --approvals, public stacks and trusted paths.",
     ),
 ];
 

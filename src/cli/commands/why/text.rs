@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use git_quorum_audit::account::{CommitStatus, Way};
 use git_quorum_audit::walk::CommitResult;
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_repository::wording::{counted, with_and};
+use git_quorum_repository::wording::{TRUSTED_PATHS, counted, with_and};
 use git_quorum_team::evidence::explanation::model::{Explanation, Source};
 use git_quorum_team::evidence::merges::origins::ForgeOrigin;
 use git_quorum_team::evidence::records::{ChangeRecord, ChangeState, CheckOutcome, DoubtKind};
@@ -392,9 +392,11 @@ fn approvals(record: &ChangeRecord) -> Option<String> {
         Some(rule) => rule.text.clone(),
         None => format!("{} of {}", quorum.needed, quorum.voters),
     };
-    let mut parts = vec![format!(
-        "approved by {names} ({needed} {verb} needed{veto})"
-    )];
+    let mut parts = vec![if record.trusted {
+        format!("approved by {names} ({TRUSTED_PATHS}, so no person was needed)")
+    } else {
+        format!("approved by {names} ({needed} {verb} needed{veto})")
+    }];
     parts.extend(records::checks(record));
     Some(parts.join("; "))
 }

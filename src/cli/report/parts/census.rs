@@ -106,6 +106,11 @@ impl<'a> Census<'a> {
                 with_or(by)
             ));
         }
+        let trusted = self.on(EventKind::Trusted).len();
+        if trusted > 0 {
+            let changes = self.share(trusted);
+            lines.push(format!("For {changes}, the rules required no approval, because all changed paths are trusted."));
+        }
         let mut add = |count: usize, how: &str| {
             if count > 0 {
                 let mut line = format!("{} came in {how}.", self.share(count));
@@ -129,7 +134,7 @@ impl<'a> Census<'a> {
     /// Says which rule applied to how many changes. Empty if the quorum applied to all.
     pub(crate) fn applied_rules(&self) -> Vec<String> {
         let mut counts: BTreeMap<_, usize> = BTreeMap::new();
-        for record in self.those(|it| it.quorum.is_some()) {
+        for record in self.those(|record| record.quorum.is_some() && !record.trusted) {
             let rule = record.approval_rule.as_ref();
             *counts.entry(rule.map(|it| it.text.as_str())).or_default() += 1;
         }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 
 use git_quorum_core::id::EntryId;
 use git_quorum_repository::quote::Untrusted;
-use git_quorum_repository::wording::{counted, with_and, with_commas};
+use git_quorum_repository::wording::{TRUSTED_PATHS, counted, with_and, with_commas};
 use git_quorum_team::Bounded;
 use git_quorum_team::evidence::events::{Event, EventKind, Evidence, ProvenBypass};
 use git_quorum_team::evidence::examination::Examination;
@@ -250,7 +250,7 @@ fn checks(record: &ChangeRecord) -> String {
     with_commas(record.checks.iter().map(records::check))
 }
 
-/// Names an override apart, because it takes the place of approvals.
+/// Names an override and trusted paths apart, because they take the place of approvals.
 pub(super) fn approved_by(record: &ChangeRecord) -> String {
     let mut acts = record.stand_ins();
     acts.retain(|it| it.kind == ExceptionKind::Override);
@@ -259,6 +259,9 @@ pub(super) fn approved_by(record: &ChangeRecord) -> String {
     names.retain(|it| !overriders.contains(&it));
     if !overriders.is_empty() {
         names.push(format!("override by {}", with_and(overriders)));
+    }
+    if record.trusted {
+        names.push(TRUSTED_PATHS.to_owned());
     }
     match names.as_slice() {
         _ if record.doubt.is_some() => "not established".to_owned(),

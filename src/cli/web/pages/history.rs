@@ -2,7 +2,7 @@
 
 use git_quorum_panel::service::dashboard::Reader;
 use git_quorum_panel::service::dashboard::history::{History, Landed};
-use git_quorum_repository::wording::with_commas;
+use git_quorum_repository::wording::{TRUSTED_PATHS, with_commas};
 use git_quorum_team::Result;
 use git_quorum_team::changes::messages::relayed::Relayed;
 use git_quorum_team::evidence::facts::{DecisionFact, ProposalFacts};
@@ -73,6 +73,8 @@ fn backing(record: &ProposalFacts, decision: &DecisionFact) -> Html {
     html! {
         @if !overriders.is_empty() {
             span.state.attention { "Override by " (with_commas(&overriders)) }
+        } @else if decision.trusted {
+            span { (TRUSTED_PATHS) }
         } @else if !decision.approvals.is_empty() {
             span { "approved by " (signers(&decision.approvals)) }
         }

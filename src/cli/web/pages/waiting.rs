@@ -42,6 +42,16 @@ pub(crate) fn waiting(reader: &Reader, place: &Place<'_>, desk: &Desk) -> Result
                 ul.card.rows { @for change in &waiting.others { (other_row(change, &waiting, place)) } }
             }
         }
+        @if !waiting.unread.is_empty() {
+            section #unread {
+                h2 { "Landed without you" span.count { (waiting.unread.len()) } }
+                ul.card.rows {
+                    @for change in &waiting.unread {
+                        li.row { div.what { a.title href=(place.links.change(change.change_id)) { (line(&change.title)) } } }
+                    }
+                }
+            }
+        }
         p.more { a href=(place.links.board()) { "All open and landed changes" } }
         (live_state(&waiting, None, place, desk))
     };

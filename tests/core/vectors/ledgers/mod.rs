@@ -15,6 +15,7 @@ mod renewal;
 pub mod rules;
 mod stacks;
 mod story;
+mod trust;
 mod version_2;
 mod version_3;
 mod version_4;
@@ -41,6 +42,7 @@ pub fn all() -> Vec<Named> {
         forge_statements::vectors(),
         approval_rules::vectors(),
         stacks::vectors(),
+        trust::vectors(),
     ]
     .into_iter()
     .flatten()

@@ -378,6 +378,19 @@ pub const RULES: &[Rule] = &[
         "version 5, ground",
         "P's ground takes the place of the first version's slot",
     ),
+    rule(
+        "version 6, upgrade",
+        "An *upgrade* is a newer charter that equals its base",
+    ),
+    rule("version 6, exempt", "An exempt proposal meets condition 1"),
+    rule(
+        "version 6, same trust",
+        "only if they also have the same `trusted` and the same `except`",
+    ),
+    rule(
+        "version 6, carried",
+        "The parts of a batch are judged one by one",
+    ),
 ];
 
 /// The name of a vector's file, without its ending.

@@ -7,6 +7,7 @@ mod desktop;
 mod early_tests;
 pub mod models;
 mod test_options;
+mod trust;
 mod whole_reviews;
 
 use serde_json::Value;

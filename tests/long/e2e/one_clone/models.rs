@@ -14,7 +14,7 @@ const NEW: &str =
 
 /// Her team, whose model `lint` objects to a line that begins with `bug`. Its watcher runs.
 pub struct ModelTeam {
-    team: OneClone,
+    pub(super) team: OneClone,
     pub her: Seat,
 }
 
@@ -66,7 +66,7 @@ impl ModelTeam {
     }
 
     /// Counts the runs of the model, without its trial.
-    fn runs(&self) -> usize {
+    pub(super) fn runs(&self) -> usize {
         let runs = fs::read_to_string(self.in_home("runs")).unwrap();
         runs.lines().count() - 1
     }
@@ -86,7 +86,7 @@ impl ModelTeam {
         task["reason"].as_str().unwrap_or_default().to_owned()
     }
 
-    fn until(&self, is_so: impl FnMut() -> bool) {
+    pub(super) fn until(&self, is_so: impl FnMut() -> bool) {
         soon(is_so, || {
             self.her
                 .works("git quorum status; cat ~/.local/share/git-quorum/watchers/*/watch.log")

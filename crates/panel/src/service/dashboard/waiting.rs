@@ -7,6 +7,7 @@ use git_quorum_core::id::EntryId;
 use git_quorum_team::changes::agenda::next::Agenda;
 use git_quorum_team::changes::agenda::task::{Task, TaskKind};
 use git_quorum_team::changes::attention::{Need, NeedKind, needs_in_ledger};
+use git_quorum_team::changes::discussion::spot_checks::{Drawn, unread_trusted_changes};
 use git_quorum_team::changes::standing::lists::held_up_changes;
 use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::{Bypass, Result};
@@ -26,6 +27,8 @@ pub struct Waiting {
     pub others: Vec<ProposalView>,
     /// Those of them that she is to review once their tests have passed.
     pub untested: BTreeSet<EntryId>,
+    /// The last changes that have landed by their trusted paths, without her verdict.
+    pub unread: Vec<Drawn>,
     pub bypasses: Vec<Bypass>,
 }
 
@@ -56,6 +59,7 @@ impl Reader {
             comments: BTreeMap::new(),
             others: Vec::new(),
             untested: agenda.untested,
+            unread: unread_trusted_changes(session, member)?,
             bypasses: session.bypasses()?,
         };
         let judged = needs.iter().filter_map(|it| unlisted.get(&it.change_id?));

@@ -56,6 +56,16 @@ impl Keys for CloneKeys<'_, '_> {
                 check_objects(writer, review.proposal)
             }
             Statement::Check(report) if report.passed => {
+                // Only a team's tester examines such a change (`ledger-spec/trust.md`, "Doubts").
+                if writer
+                    .session()
+                    .loaded
+                    .tally
+                    .relies_on_trust(report.proposal)
+                {
+                    let message = "A panel passes no change that would land without an approval.";
+                    return Err(Error::new(Code::WouldNotCount, message));
+                }
                 check_may_still_count(writer, report.proposal, Some(&report.name))?;
                 check_objects(writer, report.proposal)
             }

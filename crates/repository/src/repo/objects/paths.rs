@@ -1,13 +1,13 @@
 //! Reads and writes single files of a commit, without a walk through its whole tree.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU64;
 
 use git_quorum_core::id::Oid;
 
-use super::tree::{TreeEntry, encode_tree, entries};
+use super::tree::{TreeEntry, encode_tree, entries, entries_if_any};
 use super::{ObjectKind, Objects};
-use crate::repo::{RepoError, TreeFile};
+use crate::repo::{Carried, RepoError, TreeFile};
 
 /// The largest file from which a line is read, in bytes. Any member can ask for many lines.
 const LINE_FILE_BYTES: u64 = 4 << 20;
@@ -108,6 +108,34 @@ impl Objects {
             }
         }
         self.write(ObjectKind::Tree, &encode_tree(all))
+    }
+
+    /// Returns whether a change adds a directory that has no entry. No list of files shows one.
+    pub fn adds_empty_directory(&self, change: Carried) -> Result<bool, RepoError> {
+        let mut pending = vec![(Some(self.tree_of(change.from)?), self.tree_of(change.to)?)];
+        let mut seen = BTreeSet::new();
+        while let Some((old, new)) = pending.pop() {
+            let old_raw = self.raw_tree_if_any(old)?;
+            let new_raw = self.raw_tree(new)?;
+            let old_entries = entries_if_any(old, &old_raw)?;
+            let directories = old_entries.iter().filter(|entry| entry.is_tree());
+            let before = BTreeMap::from_iter(directories.map(|entry| (entry.name, entry.oid)));
+            for entry in entries(new, &new_raw)?
+                .iter()
+                .filter(|entry| entry.is_tree())
+            {
+                let earlier = before.get(entry.name).copied();
+                // Trees can contain each other many times.
+                if earlier == Some(entry.oid) || !seen.insert((earlier, entry.oid)) {
+                    continue;
+                }
+                if entry.oid == entry.oid.format().empty_tree() {
+                    return Ok(true);
+                }
+                pending.push((earlier, entry.oid));
+            }
+        }
+        Ok(false)
     }
 
     /// Returns the raw bytes of a tree that one side of a change may lack. It is empty then.

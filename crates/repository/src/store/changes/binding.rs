@@ -181,6 +181,15 @@ pub fn check_binding_within(
     if tally.is_for_forge(id) && !has_permitted_commit(objects, proposal, names_request)? {
         return Err(BindingError::Differs(BoundField::State));
     }
+    // This needs no first version, whose commit a liar could hold back.
+    let trust = node.charter.trust();
+    if proposal.is_renewal_or_batch()
+        && !trust.is_empty()
+        && !proposal.touches.contains(&TrustedPaths::name_of_rule())
+        && !trust.covers_all(&objects.changed_paths(proposal.from, proposal.to)?)
+    {
+        return Err(BindingError::Differs(BoundField::Touches));
+    }
     let proposed = ProposedMove {
         charter: &node.charter,
         base: proposal.base,

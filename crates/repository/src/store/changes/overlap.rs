@@ -77,10 +77,7 @@ fn merged_onto(
 }
 
 /// Returns `None` if the file is absent, or cannot be merged line by line.
-pub(in crate::store) fn text_of(
-    objects: &Objects,
-    file: Option<TreeFile>,
-) -> Result<Option<Vec<u8>>, RepoError> {
+pub fn text_of(objects: &Objects, file: Option<TreeFile>) -> Result<Option<Vec<u8>>, RepoError> {
     if let Some(file) = file
         && file.is_regular()
         && objects.size_of(file.oid)? <= lines::FILE_BYTES as u64

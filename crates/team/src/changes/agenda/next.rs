@@ -18,7 +18,7 @@ use crate::change_step::ChangeStep;
 use crate::changes::discussion::comments::oldest_questions;
 use crate::changes::discussion::earlier_rejections::{Link, RejectionSearch};
 use crate::changes::discussion::late_rejections::note_on_late_rejections;
-use crate::changes::discussion::spot_checks::due_spot_checks;
+use crate::changes::discussion::spot_checks::{Drawn, due_spot_checks, unread_trusted_changes};
 use crate::changes::reading::unchanged_levels::step_to_unchanged_levels;
 use crate::changes::standing::check_steps::note_on_unsafe_checks;
 use crate::changes::standing::conflicts::reviews_behind_approved;
@@ -54,6 +54,10 @@ pub struct Agenda {
     pub waiting: usize,
     /// The member's changes that wait for the change that they are built on.
     pub stacked: Vec<ProposalView>,
+    /// The latest changes that have landed by their trusted paths, and on which this approver has given
+    /// no verdict. They are no tasks. Only `next` has them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unread: Option<Bounded<Drawn>>,
     /// The changes that the member is to review once their tests have passed. `waiting` counts them.
     #[serde(skip)]
     pub untested: BTreeSet<EntryId>,
@@ -70,6 +74,8 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
     let mut agenda = session.agenda(&member, &open)?;
     agenda.tasks = Bounded::first(agenda.tasks.shown, limit);
     describe_reviews(session, &member, &mut agenda.tasks.shown);
+    let unread = unread_trusted_changes(session, &member)?;
+    agenda.unread = (!unread.is_empty()).then(|| Bounded::first(unread, limit));
     let next = agenda.tasks.shown.first().map(Task::hint);
     let departure = match replacement(&session.loaded.tally, &member) {
         Some(new) => Some(how_to_go_on(&session.loaded.tally, &member, new).text),
@@ -181,6 +187,7 @@ impl Session {
             waiting: turns.waiting,
             untested: turns.untested,
             stacked,
+            unread: None,
         })
     }
 }
@@ -230,6 +237,11 @@ pub(crate) fn describe_reviews(session: &Session, member: &MemberName, tasks: &m
         if let Some(same) = by_others.find(|it| it.link == Link::SameChange) {
             reasons.push(format!("rejected before as {}", same.change_id.short()));
         }
+        reasons.extend(
+            tally
+                .doubt_about(task.proposal)
+                .map(|doubt| doubt.to_string()),
+        );
         if !task.reason.is_empty() {
             reasons.push(task.reason.clone());
         }

@@ -4,6 +4,7 @@
 //! The seed is a setting of the clone, and not a part of the charter. A careless reviewer that knew
 //! it could take care with just the changes that will be drawn.
 
+use git_quorum_audit::grounds::{grounds, judging_charter};
 use git_quorum_audit::sample::is_drawn;
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::EntryId;
@@ -37,7 +38,7 @@ pub struct SpotChecks {
     pub due: Bounded<Drawn>,
 }
 
-/// A decided change that is in the sample.
+/// A decided change that a member may read later.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Drawn {
     /// The proposal that was decided, itself or in a batch.
@@ -79,6 +80,30 @@ pub(crate) fn due_spot_checks(session: &Session, member: &MemberName) -> Result<
             "{PERCENT_KEY} is set, but {SEED_KEY} is not."
         )));
     };
+    Ok(unread_changes(session, member, |id| {
+        is_drawn(id, percent, &seed)
+    }))
+}
+
+/// Returns the last changes that have come in by their trusted paths, and that an approver has not judged.
+pub fn unread_trusted_changes(session: &Session, member: &MemberName) -> Result<Vec<Drawn>> {
+    let tally = &session.loaded.tally;
+    let (_, charter) = session.charter()?;
+    if !charter.version().has_trust || !charter.approval_of_changes().has_holder(member) {
+        return Ok(Vec::new());
+    }
+    Ok(unread_changes(session, member, |id| {
+        grounds(tally, judging_charter(tally, id), id).trusted
+    }))
+}
+
+/// Returns those of the last decided changes that are wanted, and that a member has neither proposed nor
+/// reviewed.
+fn unread_changes(
+    session: &Session,
+    member: &MemberName,
+    is_wanted: impl Fn(EntryId) -> bool,
+) -> Vec<Drawn> {
     let tally = &session.loaded.tally;
     let mut latest = Vec::new();
     for slot in tally.next_ref_slots() {
@@ -89,14 +114,14 @@ pub(crate) fn due_spot_checks(session: &Session, member: &MemberName) -> Result<
     }
     let merges = last_merges(tally, LAST_DECISIONS);
     latest.extend(merges.into_iter().map(|(_, id)| id));
-    let mut due = Vec::new();
+    let mut unread = Vec::new();
     for id in latest {
-        if is_drawn(id, percent, &seed)
-            && let Some(proposal) = tally.proposal(id)
+        if let Some(proposal) = tally.proposal(id)
             && proposal.author != *member
             && tally.opinion(member, id).is_none()
+            && is_wanted(id)
         {
-            due.push(Drawn {
+            unread.push(Drawn {
                 proposal: id,
                 change_id: session.change_id(id),
                 title: tally.content(proposal).title().to_owned(),
@@ -104,7 +129,7 @@ pub(crate) fn due_spot_checks(session: &Session, member: &MemberName) -> Result<
             });
         }
     }
-    Ok(due)
+    unread
 }
 
 fn spot_check_percent(session: &Session) -> Result<u8> {

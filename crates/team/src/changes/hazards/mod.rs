@@ -3,3 +3,4 @@
 pub mod binaries;
 pub(crate) mod credentials;
 pub mod guards;
+pub(crate) mod references;

@@ -35,6 +35,9 @@ pub struct MergeFact {
     /// The members whose override replaced the approvals of a quorum. Absent if there are none.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub overridden_by: BTreeSet<MemberName>,
+    /// Whether it has needed no approval, because it changes only trusted paths. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub trusted: bool,
     /// The checks that passed on the result, each with the members that say so.
     pub checks: BTreeMap<MemberName, BTreeSet<MemberName>>,
 }
@@ -92,6 +95,7 @@ fn merge_of(
         left_out: (!left_out.is_empty()).then(|| shown_paths(&left_out)),
         approvals: grounds.approvers,
         overridden_by: grounds.overriders,
+        trusted: grounds.trusted,
         checks,
     })
 }

@@ -68,6 +68,12 @@ pub struct Status {
     /// The members whose override replaces the approvals of a quorum.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overridden_by: Vec<MemberName>,
+    /// Whether it needs no approval, because it changes only trusted paths. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub trusted: bool,
+    /// Why it needs its approvals although its paths are trusted. Untrusted text. Absent if it does not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub doubt: Option<String>,
     /// The approvals that members have signed for maintainers, and that are not their own opinions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub relayed: Vec<Relayed>,
@@ -164,6 +170,8 @@ impl Status {
             objections: Vec::new(),
             approved_by: BTreeSet::new(),
             overridden_by: Vec::new(),
+            trusted: false,
+            doubt: None,
             relayed: Vec::new(),
             renewed_by: None,
             no_result: None,

@@ -55,7 +55,14 @@ pub(super) fn view_with(reader: &StatusReader<'_>, id: EntryId) -> Result<Propos
     let change = content.as_ref_change();
     let mut status = reader.status(proposal, &report)?;
     status.origin = origin_of_design(session, id);
-    status.approved_by = grounds(tally, judging_charter(tally, id), id).approved_by;
+    let grounds = grounds(tally, judging_charter(tally, id), id);
+    status.approved_by = grounds.approved_by;
+    if tally.was_decided(id) {
+        status.trusted = grounds.trusted;
+    } else {
+        status.trusted = tally.relies_on_trust(id);
+        status.doubt = tally.doubt_about(id).map(|doubt| doubt.to_string());
+    }
     for relayed in &status.relayed {
         status.approved_by.remove(&relayed.member);
     }

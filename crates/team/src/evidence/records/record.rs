@@ -87,6 +87,9 @@ pub struct ChangeRecord {
     /// The rule that took the place of a quorum's approvals. Absent if none did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub approval_rule: Option<AppliedRule>,
+    /// Whether it has needed no approval, because it changes only trusted paths. Absent if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub trusted: bool,
     /// Why its decision does not count as approved, so that it lists no approvers. Absent if it does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub doubt: Option<DoubtKind>,

@@ -64,6 +64,7 @@ impl<'a> Recorder<'a> {
             );
             record.commit = pick.or(facts.to);
             record.time.clone_from(&decision.time);
+            record.trusted = decision.trusted;
         }
         self.add_proposal(&mut record, &facts, None)?;
         Ok(self.finish(record))
@@ -255,6 +256,7 @@ impl<'a> Recorder<'a> {
             has_forge_reviews: false,
             quorum: None,
             approval_rule: None,
+            trusted: false,
             doubt: None,
             approvers: Approvers::default(),
             other_people: Vec::new(),

@@ -38,6 +38,7 @@ use crate::changes::checks::retry::{evidence_of_retry, requested_runs};
 use crate::changes::checks::unusual_passes::changes_setup_after_failure;
 use crate::changes::landing::renew::renew_first;
 use crate::changes::reviewing::check::check;
+use crate::changes::reviewing::doubts::doubts_to_sign;
 use crate::changes::versions::open::can_go_on;
 use crate::changes::versions::stacks::{is_below, is_tested_as_it_is};
 use crate::error::{Error, Result};
@@ -472,8 +473,10 @@ impl Checker {
         if waits_for_approvals(tally, proposal, error) {
             // An exempt change gets its doubt in the next tick, which no entry would bring about.
             self.is_waiting |= tally.relies_on_trust(proposal);
-            self.postponed
-                .insert(tally.first_version(proposal), Postponed::OnceApproved);
+            for change in tally.parts(proposal).iter().chain([&proposal]) {
+                self.postponed
+                    .insert(tally.first_version(*change), Postponed::OnceApproved);
+            }
             return Ok(CheckNews {
                 proposal,
                 stage: CheckStage::GivenUp,
@@ -701,7 +704,12 @@ fn sign(
         announce_early_success(writer, proposal, name, &outcome.text)?;
     } else if attempt.id.is_retry {
         // It answers a failure, so it counts even if its version has lost the slot.
-        writer.append(vec![Statement::Check(report)], None)?;
+        let mut statements = Vec::new();
+        if report.passed {
+            statements = doubts_to_sign(writer.session(), proposal)?;
+        }
+        statements.push(Statement::Check(report));
+        writer.append(statements, None)?;
         writer.finish(&[])?;
     } else {
         check(writer, report)?;
