@@ -576,6 +576,7 @@ fn page() -> String {
         "pull-requests.md",
         "approvals.md",
         "stacks.md",
+        "trust.md",
     ]
     .map(|page| fs::read_to_string(spec().join(page)).unwrap())
     .concat();

@@ -3,7 +3,6 @@
 use git_quorum_core::charter::{ApprovalThreshold, Charter, PathPattern};
 
 use super::names::{counted, describe_holders, with_and, with_commas, with_or};
-use super::policy::quoted_without;
 
 /// With more holders, a sentence describes them instead of naming them.
 const NAMED: usize = 5;
@@ -101,3 +100,9 @@ fn thresholds(charter: &Charter) -> [(&'static str, ApprovalThreshold<'_>); 2] {
         ("a new charter", charter.approval_of_charters()),
     ]
 }
+
+pub(super) fn quoted_without(patterns: &[PathPattern], others: &[PathPattern]) -> Vec<String> {
+    let own = patterns.iter().filter(|it| !others.contains(it));
+    own.map(|it| format!("{:?}", it.as_str())).collect()
+}
+

@@ -1,8 +1,8 @@
 //! The policy of a charter, in words.
 
-use git_quorum_core::charter::{Charter, History, Holders, MemberName, PathPattern, Policy};
+use git_quorum_core::charter::{Charter, History, Holders, MemberName, Policy};
 
-use super::approval_rules::describe_approval_rules;
+use super::approval_rules::{describe_approval_rules, quoted_without};
 
 use super::names::{describe_holders, with_commas};
 
@@ -80,11 +80,6 @@ fn plain_facts(charter: &Charter, other: &Policy) -> Vec<String> {
         ));
     }
     facts
-}
-
-pub(super) fn quoted_without(patterns: &[PathPattern], others: &[PathPattern]) -> Vec<String> {
-    let own = patterns.iter().filter(|it| !others.contains(it));
-    own.map(|it| format!("{:?}", it.as_str())).collect()
 }
 
 fn overriders(charter: &Charter) -> impl Iterator<Item = &MemberName> {

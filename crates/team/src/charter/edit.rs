@@ -13,7 +13,7 @@ use super::approvals::{Approvals, is_by_approvers};
 use super::file::{RulesInput, assemble_in, broken_rule};
 use super::forge::with_forge;
 use super::policy::covers_example;
-use super::trust::share_roles_of_models;
+use super::model_roles::share_roles_of_models;
 use super::workflow::{drop_step, edit_step};
 use crate::approver::APPROVER;
 use crate::code::Code;

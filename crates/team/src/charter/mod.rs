@@ -17,6 +17,7 @@ pub mod guarded_files;
 pub mod import;
 pub mod incentives;
 pub mod merged_lines;
+mod model_roles;
 pub mod policy;
 pub mod propose;
 pub mod roles;

@@ -8,6 +8,8 @@ use git_quorum_core::charter::{Charter, Member, Policy, ProposedCharter, Removal
 use git_quorum_core::consensus::own_tips;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::{CharterProposal, Statement};
+use git_quorum_repository::hint::Hint;
+use git_quorum_repository::store::is_ledger_of_start;
 use git_quorum_repository::wording::{charter_changes, with_and};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -20,7 +22,7 @@ use super::forge::{ForgeEdit, ending_rules, unreviewed_branches, with_forge_edit
 use super::merged_lines::{Adjusted, apply_and_adjust};
 use super::policy::note_on_lists;
 use super::roles::notes_on_unused_roles;
-use super::trust::{check_may_trust, is_for_model};
+use super::model_roles::is_for_model;
 use super::warnings::all_charter_warnings;
 use crate::answer::Answer;
 use crate::changes::forge::ending_approvals::ended_by_charter;
@@ -367,3 +369,14 @@ fn removals(session: &Session, in_force: &Charter, members: &[Member]) -> Vec<Re
     }
     removals
 }
+
+/// Refuses trusted paths under a panel, whose testers would raise no doubts.
+pub(super) fn check_may_trust(session: &Session, next: &Charter) -> Result<()> {
+    if next.trust().is_empty() || !is_ledger_of_start(&session.loaded.tally) {
+        return Ok(());
+    }
+    let message = "Trusted paths are for a team with approvers, and a panel runs this ledger.";
+    let hint = Hint::words("its reviewers already approve changes without you");
+    Err(Error::new(Code::BadCharter, message).hint(hint))
+}
+

@@ -1,27 +1,24 @@
 //! `charter trust`: names the paths whose changes land without an approval (`ledger-spec/trust.md`).
 
 use git_quorum_core::charter::{
-    Charter, Condition, Holders, Member, MemberName, PathPattern, Policy, TrustedPaths, Version,
+    Charter, Condition, Holders, MemberName, PathPattern, TrustedPaths, Version,
 };
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote;
-use git_quorum_repository::store::is_ledger_of_start;
 use git_quorum_repository::wording::with_and;
 
 use super::edit::CharterEdit;
 use super::file::in_version;
 use super::guarded_files::patterns;
 use super::merged_lines::default_exceptions;
-use super::propose::CharterPlan;
+use super::model_roles::{READ_BY, is_for_model};
+use super::propose::{CharterPlan, check_may_trust};
 use super::roles::change_roles;
 use super::trust_preview::{LandedFiles, preview};
 use super::workflow::parse_paths;
 use crate::approver::{is_model, models};
 use crate::input::parse_name;
 use crate::{Code, Error, Result, Session, hints};
-
-/// How the requirement and the role begin through which a model's approval counts.
-const READ_BY: &str = "read-by-";
 
 /// What is never trusted unasked, beside the guarded files. Tools keep their settings and rules under
 /// names that begin with a dot, one `conftest.py` can pass all tests, and agents obey the others.
@@ -230,52 +227,6 @@ fn edits_of_models(
         });
     }
     Ok(edits)
-}
-
-/// Returns whether `charter trust --reviewer` has made a requirement.
-pub(super) fn is_for_model(requirement: &Condition) -> bool {
-    requirement.name.as_str().starts_with(READ_BY)
-        && requirement.by == Holders::Role(requirement.name.clone())
-        && !requirement.paths.is_empty()
-}
-
-/// Lets exactly the approvers stand in for each trusted model, and ends the roles of the models that are
-/// no longer trusted. `before` is the charter that is being changed.
-pub(super) fn share_roles_of_models(
-    before: &Charter,
-    members: &mut [Member],
-    requirements: &[Condition],
-    policy: &Policy,
-) {
-    if before.trust().is_empty() && policy.trust.is_empty() {
-        return;
-    }
-    let rule = policy.approval.changes.as_ref();
-    for requirement in before.rules().requirements.iter().chain(requirements) {
-        if !is_for_model(requirement) {
-            continue;
-        }
-        let role = &requirement.name;
-        let is_kept = requirements.iter().any(|kept| kept.by == requirement.by);
-        for member in members.iter_mut() {
-            let should_hold = rule.is_some_and(|rule| rule.is_held_by(member))
-                || (member.is_model() && member.roles.contains(role));
-            member.roles.retain(|held| held != role);
-            if is_kept && should_hold {
-                member.roles.push(role.clone());
-            }
-        }
-    }
-}
-
-/// Refuses trusted paths under a panel, whose testers would raise no doubts.
-pub(super) fn check_may_trust(session: &Session, next: &Charter) -> Result<()> {
-    if next.trust().is_empty() || !is_ledger_of_start(&session.loaded.tally) {
-        return Ok(());
-    }
-    let message = "Trusted paths are for a team with approvers, and a panel runs this ledger.";
-    let hint = Hint::words("its reviewers already approve changes without you");
-    Err(Error::new(Code::BadCharter, message).hint(hint))
 }
 
 fn check_is_model(charter: &Charter, name: &MemberName) -> Result<()> {
