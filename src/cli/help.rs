@@ -201,6 +201,10 @@ pub(crate) const SETTINGS: &[Row] = &[
         "How long a remote may stay silent before the command fails with UNREACHABLE, in seconds, or as 500ms. By default 120, and 10 for the first answer of the service of `start`; 0 means no limit. A slow transfer and a prompt for a passphrase do not count as silence.",
     ),
     (
+        "quorum.landingKey, quorum.landingUrl",
+        "The private SSH key with which this clone lands decisions, and the address at which it logs in. `team reserve` sets both. The server's key is pinned in a file beside the key, whose name ends in .known_hosts.",
+    ),
+    (
         "quorum.spotChecks, quorum.spotSeed",
         "The percentage of decided changes that `next` offers for a spot check, and the seed of that sample.",
     ),

@@ -32,6 +32,7 @@ mod remark_args;
 mod reply;
 mod report;
 mod repository_advice;
+mod reservation;
 mod review_page;
 mod run_options;
 mod sandbox;

@@ -1,4 +1,5 @@
-//! A project's CI on its forge: which workflows start, how to log in, and what a team's check gets.
+//! What a project uses of its forge: its workflows and their results, a branch that is reserved for the
+//! box, and the requests of outsiders.
 //!
 //! Any release may change this crate. Programs use `git-quorum`, which re-exports what is released.
 #![warn(unreachable_pub)]
@@ -8,5 +9,7 @@
 )]
 
 pub mod access;
+pub mod outside_request;
+pub mod reservation;
 pub mod team_ci;
 pub mod workflows;

@@ -8,7 +8,7 @@ use crate::address::Remote;
 use crate::gitea::Gitea;
 use crate::github::GitHub;
 use crate::http::Client;
-use crate::{Address, App, Error, Forge, Kind, Network, Result, Token};
+use crate::{Address, App, Error, Forge, Kind, Network, RequestHead, Result, Token};
 
 /// Returns the adapter for a repository, with the proxy and certificates of this process. Sends nothing.
 pub fn connect(address: &Address, token: Token) -> Result<Box<dyn Forge>> {
@@ -30,6 +30,20 @@ pub fn connect_through(
 /// Like [`connect_through`], as a GitHub App whose tokens renew themselves.
 pub fn connect_as_app(address: &Address, app: App, network: &Network) -> Result<Box<dyn Forge>> {
     Ok(Box::new(GitHub::for_app(address, app, network)?))
+}
+
+/// Reads one request. Without a token, that works only in a public repository.
+pub fn read_request(
+    address: &Address,
+    token: Option<Token>,
+    network: &Network,
+    number: u64,
+) -> Result<RequestHead> {
+    let tokens = token.map(|token| Arc::new(token) as _);
+    let client = Client::new(&address.api, tokens, &[], network)?;
+    client
+        .get(&format!("{}/pulls/{number}", address.path()))?
+        .json()
 }
 
 /// Finds the kind and the API of the forge that a Git remote is on. Sends no token.

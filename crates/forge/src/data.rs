@@ -334,3 +334,20 @@ pub enum UpdateOutcome {
         message: String,
     },
 }
+
+/// What every forge says about a request in the same fields. Its texts are untrusted.
+#[derive(Clone, Debug, serde::Deserialize)]
+pub struct RequestHead {
+    /// Its title.
+    pub title: String,
+    /// The branch that it is meant for.
+    pub base: TargetBranch,
+}
+
+/// The branch that a request is meant for.
+#[derive(Clone, Debug, serde::Deserialize)]
+pub struct TargetBranch {
+    /// Its name, without `refs/heads/`.
+    #[serde(rename = "ref")]
+    pub name: String,
+}

@@ -33,7 +33,7 @@ use crate::{
 /// The version of the API is fixed, so that a later one cannot remove a field that we read.
 ///
 /// GitHub supports this one until 10 March 2028. The next one lacks `merge_commit_sha`.
-const HEADERS: &[(&str, &str)] = &[
+pub(crate) const HEADERS: &[(&str, &str)] = &[
     ("accept", "application/vnd.github+json"),
     ("x-github-api-version", "2022-11-28"),
 ];

@@ -5,6 +5,7 @@
 #![warn(unreachable_pub)]
 
 mod address;
+mod administration;
 mod app;
 pub mod ci;
 mod connect;
@@ -31,8 +32,9 @@ mod wire;
 mod workflows;
 
 pub use address::{Address, Kind};
+pub use administration::{Administration, DeployKey, RefRule};
 pub use app::App;
-pub use connect::{connect, connect_as_app, connect_through, detect, is_forgejo};
+pub use connect::{connect, connect_as_app, connect_through, detect, is_forgejo, read_request};
 pub use data::*;
 pub use discussion::{MergeEvent, Post, PostKind, Push, ReviewState, Thread};
 pub use forge::Forge;

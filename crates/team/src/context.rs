@@ -53,6 +53,19 @@ pub struct Context {
 }
 
 impl Context {
+    /// Shows some lines to the person at the terminal, and fails unless she agrees. Without a terminal,
+    /// the error has those lines.
+    pub fn confirm(&self, lines: &[String], question: &str) -> Result<(), Error> {
+        let mut message = "Nothing was changed.".to_owned();
+        match &self.terminal {
+            Some(terminal) if terminal.confirm(lines, question)? => return Ok(()),
+            Some(_) => {}
+            None => message = format!("{}\n{message}", lines.join("\n")),
+        }
+        let hint = "to accept all that, repeat the command with --yes";
+        Err(Error::new(Code::NotConfirmed, message).hint(hint))
+    }
+
     /// A context with the machine's clock, no passphrase, no terminal, no agent and no progress listener.
     pub fn new(sign_state: PathBuf) -> Self {
         Self {

@@ -20,7 +20,7 @@ use self::text::{PANEL_HEALTH, Setting};
 use crate::cli::panel_health::WithPanel;
 use crate::cli::reply::{reply, warn_of_debug_build, with_hint};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure, confining, panel, presentation, shell};
+use crate::cli::{CommandResult, Failure, confining, panel, presentation, reservation, shell};
 use git_quorum_team::changes::standing::pending::note_on_stopped_watchers;
 
 /// Test that the hooks refuse what they should.
@@ -34,7 +34,8 @@ use git_quorum_team::changes::standing::pending::note_on_stopped_watchers;
 /// could not be tested, or the panel is failing. A panel that you have stopped is not failing.
 ///
 /// In a team's clone, it also says whether the host has refused a landing of this clone, or has
-/// accepted one without a gate. A clone that only lands needs no hooks.
+/// accepted one without a gate. A clone that only lands needs no hooks. After `team reserve`, it
+/// tries a push that the forge must refuse, and the login of the box.
 ///
 /// If a check names the forge's CI, it reads the workflows, and tries the token of a tester.
 ///
@@ -45,6 +46,9 @@ pub(crate) struct DoctorArgs {
     /// List every test, also those that passed. A tester also tries its checks on the protected branch.
     #[arg(long)]
     all: bool,
+    /// After `team reserve`: the file with your token, to read the forge's rules [default: the token of gh].
+    #[arg(long, value_name = "FILE")]
+    token_file: Option<std::path::PathBuf>,
 }
 
 pub(crate) const EXAMPLES: Examples = &[
@@ -108,6 +112,11 @@ pub(crate) fn run(args: DoctorArgs) -> CommandResult {
                 ServerKind::Unknown => Setting::UnknownServer,
             };
             diagnosis.findings.extend(server.findings);
+            let of_reservation = reservation::findings(&session, args.token_file.as_deref())?;
+            if !of_reservation.is_empty() {
+                setting = Setting::Reserved;
+            }
+            diagnosis.findings.extend(of_reservation);
         }
         notes.extend(session.notes_on_watchers());
         // A damaged clone may have no list of changes, and the diagnosis says why.
@@ -149,7 +158,7 @@ fn hint_if_sound(diagnosis: &Diagnosis, setting: Setting) -> Option<Hint> {
     let step = match setting {
         _ if !diagnosis.is_sound() => return None,
         Setting::Clone => "in the server's repository, run: git --git-dir=. quorum doctor",
-        Setting::Hosted | Setting::LandingAccount | Setting::UnknownServer => {
+        Setting::Hosted | Setting::LandingAccount | Setting::Reserved | Setting::UnknownServer => {
             "to check what the server has let in: git quorum verify"
         }
         Setting::PanelElsewhere => "on the panel's machine, run: git quorum doctor",

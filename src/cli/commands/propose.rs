@@ -11,6 +11,7 @@ use git_quorum_repository::wording::counted;
 use git_quorum_team::agent_program::Agent;
 use git_quorum_team::changes::planning::branch_change::{Head, pin_target, stopped_halfway};
 use git_quorum_team::changes::planning::proposal_step::waits_for_others;
+use git_quorum_team::changes::proposing::outside_request::propose_request;
 use git_quorum_team::changes::proposing::owners_override::OwnersOverride;
 use git_quorum_team::changes::proposing::plan_view::{LeftBehind, PlanView};
 use git_quorum_team::changes::proposing::propose::{Propose, Proposed, Target, submit};
@@ -27,7 +28,7 @@ use git_quorum_team::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
 use git_quorum_team::session::author::with_proposer;
-use git_quorum_team::{Answer, Code, Context, Note, Outcome, Session, WriteOptions, hints};
+use git_quorum_team::{Answer, Code, Context, Error, Note, Outcome, Session, WriteOptions, hints};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -39,7 +40,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, feedback, presentation, progress, texts};
+use crate::cli::{CommandResult, feedback, presentation, progress, reservation, texts};
 
 /// How many changed files the output names.
 const FILES_NAMED: usize = 3;
@@ -95,6 +96,13 @@ pub(crate) struct ProposeArgs {
     /// The commit to propose.
     #[arg(default_value = "HEAD")]
     commit: String,
+    /// Propose this pull request of an outsider, with its author and title. You do not approve it by
+    /// that, and its code runs only after the approval. Run it again to take over new commits.
+    #[arg(long, value_name = "N", conflicts_with_all = ["commit", "delete", "rewrite", "merge", "overrides", "new"])]
+    request: Option<u64>,
+    /// With --request: the file with a token that reads a private repository [default: the token of gh].
+    #[arg(long, value_name = "FILE", requires = "request")]
+    token_file: Option<std::path::PathBuf>,
     /// The protected ref [default: that of the replaced proposal, the protected branch that the
     /// commit was made on, or the only one].
     #[arg(long, value_name = "REF")]
@@ -196,6 +204,10 @@ pub(crate) const EXAMPLES: Examples = &[
         "Propose HEAD in place of your proposal 1f3a, after a review.",
     ),
     (
+        "git quorum propose --request 7",
+        "Propose an outsider's pull request.",
+    ),
+    (
         "git quorum propose --dry-run",
         "Show which changes of your branch would be kept, revised or new.",
     ),
@@ -242,7 +254,7 @@ pub(crate) fn run(args: ProposeArgs) -> CommandResult {
     if args.overrides {
         owner = OwnersOverride::open(&shell::open_repo()?, &context, &write)?;
     }
-    let request = Propose {
+    let mut request = Propose {
         onto: args.onto,
         target,
         replaces: args.replaces,
@@ -261,6 +273,14 @@ pub(crate) fn run(args: ProposeArgs) -> CommandResult {
         merges_if_moved: true,
         is_new: args.new,
     };
+    if let Some(number) = args.request {
+        take_request(
+            &shell::open_session(&context)?,
+            number,
+            args.token_file.as_deref(),
+            &mut request,
+        )?;
+    }
     if args.wait {
         let repo = shell::open_repo()?;
         let order = ProposeWait {
@@ -315,6 +335,26 @@ pub(crate) fn run(args: ProposeArgs) -> CommandResult {
         text,
         never,
     )
+}
+
+/// Turns a proposal into that of an outsider's pull request.
+fn take_request(
+    session: &Session,
+    number: u64,
+    token_file: Option<&std::path::Path>,
+    proposal: &mut Propose,
+) -> Result<(), Error> {
+    let Some(remote) = session.repo.ledger_remote()? else {
+        let message = "This clone has no remote from which to fetch a pull request.";
+        return Err(Error::new(Code::NoRemote, message).hint("add the forge as its remote"));
+    };
+    let details = match reservation::request_details(session, &remote, number, token_file) {
+        Ok(details) => Some(details),
+        Err(error) if token_file.is_some() => return Err(error),
+        // Git alone is enough on any forge, and for a private repository without a token.
+        Err(_) => None,
+    };
+    propose_request(session, &remote, number, details, proposal)
 }
 
 fn print_plan(plan: PlanView) -> CommandResult {

@@ -1,8 +1,11 @@
 //! `git quorum uninstall`: takes the hooks out of a repository again.
 
+use std::path::{Path, PathBuf};
+
 use git_quorum_gate::install::Uninstalled;
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Repo;
+use git_quorum_team::Session;
 use git_quorum_team::background::BackgroundWatcher;
 use git_quorum_team::instructions::claude_settings;
 use git_quorum_team::runtime::jobs::{checks_directory, places_of_checks};
@@ -14,6 +17,7 @@ use git_quorum_team::{Answer, Result, instructions};
 
 use super::install::change_lines;
 use crate::cli::reply::{never, reply};
+use crate::cli::reservation;
 use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, environment, shell};
@@ -27,7 +31,7 @@ use crate::cli::{CommandResult, environment, shell};
 /// caches, and the worktrees of `team new` that hold no work. For one person and her agents, it
 /// ends the watcher, takes their line out of AGENTS.md, and takes our hook out of Claude Code's settings.
 /// Keys and sign states stay. An open change that is on no branch gets one, and a ledger that no remote
-/// has is kept as a bundle.
+/// has is kept as a bundle. It also undoes `team reserve`, or says what is left on the forge.
 ///
 /// If a person's key with a passphrase was used in the clone, or if an approver has such a key on this
 /// machine, she must confirm --all on a terminal.
@@ -44,6 +48,9 @@ pub(crate) struct UninstallArgs {
     /// With --server or --all: confirm the removal.
     #[arg(long, requires = "scope")]
     yes: bool,
+    /// With --all: the file with your token, to undo `team reserve` [default: the token of gh].
+    #[arg(long, value_name = "FILE", requires = "all")]
+    token_file: Option<PathBuf>,
 }
 
 pub(crate) const EXAMPLES: Examples = &[(
@@ -57,7 +64,11 @@ pub(crate) fn run(args: UninstallArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     if args.all {
         let what = "hooks, the ledger and the settings";
-        return reply(leave_team(&repo, args.yes)?, |view| text(view, what), never);
+        return reply(
+            leave_team(&repo, args.yes, args.token_file.as_deref())?,
+            |view| text(view, what),
+            never,
+        );
     }
     let (request, what) = if args.server {
         let confirmed = args.yes;
@@ -69,16 +80,28 @@ pub(crate) fn run(args: UninstallArgs) -> CommandResult {
     reply(uninstall(&repo, request)?, |view| text(view, what), never)
 }
 
-fn leave_team(repo: &Repo, is_confirmed: bool) -> Result<Answer<Uninstalled>> {
+fn leave_team(
+    repo: &Repo,
+    is_confirmed: bool,
+    token_file: Option<&Path>,
+) -> Result<Answer<Uninstalled>> {
     let places = places_of_checks(repo)?;
     let context = shell::context();
-    let answer = if team_author(repo)?.is_some() {
-        end_team_of_one_person(repo, Consent::ask(repo, &context, is_confirmed)?)?
-    } else {
+    let is_one_person = team_author(repo)?.is_some();
+    if !is_one_person {
         // She should not answer a question in vain.
         check_has_no_watcher(repo)?;
-        leave(repo, &context, Consent::ask(repo, &context, is_confirmed)?)?
+    }
+    let consent = Consent::ask(repo, &context, is_confirmed)?;
+    // A clone whose ledger does not open can leave too.
+    let session = Session::open(repo.clone(), &context).ok();
+    let on_forge = session.and_then(|session| reservation::release(&session, token_file));
+    let mut answer = if is_one_person {
+        end_team_of_one_person(repo, consent)?
+    } else {
+        leave(repo, &context, consent)?
     };
+    answer.view.changes.extend(on_forge);
     for place in places {
         checks_directory::remove(&place)?;
     }

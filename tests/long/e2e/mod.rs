@@ -79,6 +79,7 @@ mod refused_by_default;
 mod refused_commits;
 mod remotes;
 mod renewed_by_others;
+mod reservation;
 mod restore;
 mod reviewers;
 mod reviewing;

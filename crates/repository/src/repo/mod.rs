@@ -96,6 +96,7 @@ pub use remotes::configured::public_address;
 pub use remotes::configured::remote_label;
 pub use remotes::downloads::{Downloads, NotFetched, Obstacle};
 pub use remotes::error::TransportError;
+pub use remotes::landing_key::{LANDING_HOST, LANDING_KEY, LANDING_URL, known_hosts_of};
 pub use remotes::lfs::LfsUpload;
 pub use remotes::lfs::lfs_address;
 pub use remotes::pre_push::{BranchPush, PROPOSED_COMMIT};

@@ -105,4 +105,3 @@ pub(super) fn quoted_without(patterns: &[PathPattern], others: &[PathPattern]) -
     let own = patterns.iter().filter(|it| !others.contains(it));
     own.map(|it| format!("{:?}", it.as_str())).collect()
 }
-

@@ -41,4 +41,3 @@ pub(super) fn share_roles_of_models(
         }
     }
 }
-

@@ -20,9 +20,9 @@ use super::file::{CharterFile, in_version};
 use super::flow::refuse_dead_steps;
 use super::forge::{ForgeEdit, ending_rules, unreviewed_branches, with_forge_edits};
 use super::merged_lines::{Adjusted, apply_and_adjust};
+use super::model_roles::is_for_model;
 use super::policy::note_on_lists;
 use super::roles::notes_on_unused_roles;
-use super::model_roles::is_for_model;
 use super::warnings::all_charter_warnings;
 use crate::answer::Answer;
 use crate::changes::forge::ending_approvals::ended_by_charter;
@@ -379,4 +379,3 @@ pub(super) fn check_may_trust(session: &Session, next: &Charter) -> Result<()> {
     let hint = Hint::words("its reviewers already approve changes without you");
     Err(Error::new(Code::BadCharter, message).hint(hint))
 }
-

@@ -1,12 +1,11 @@
 //! `git quorum charter trust`: proposes paths whose changes land without an approval.
 
 use git_quorum_core::charter::Version;
-use git_quorum_repository::hint::Hint;
 use git_quorum_team::charter::propose::{ProposeCharter, propose_charter};
 use git_quorum_team::charter::trust::{TrustPlan, TrustRequest, plan_trust};
 use git_quorum_team::charter::upgrade::{ProposeUpgrade, upgrade_to};
 use git_quorum_team::runtime::jobs::exempt_changes::check_tests_run_early;
-use git_quorum_team::{Answer, Code, Context, Error, Note, Writer, parse_name};
+use git_quorum_team::{Answer, Note, Writer, parse_name};
 
 pub(crate) use super::propose::DATA;
 use super::propose::{DraftArgs, plan_text};
@@ -82,7 +81,7 @@ pub(crate) fn run(args: TrustArgs) -> CommandResult {
     }
     let options = session.as_approver(&context, args.draft.write.into())?;
     if !args.remove && !args.yes {
-        confirm(&context, &preview)?;
+        context.confirm(&preview, "Trust these paths?")?;
     }
     let mut writer = Writer::open(session, &context, &options)?;
     let upgrade = ProposeUpgrade {
@@ -110,15 +109,4 @@ pub(crate) fn run(args: TrustArgs) -> CommandResult {
         proposed_text,
         never,
     )
-}
-
-fn confirm(context: &Context, preview: &[String]) -> Result<(), Error> {
-    let mut message = "Nothing was signed.".to_owned();
-    match &context.terminal {
-        Some(terminal) if terminal.confirm(preview, "Trust these paths?")? => return Ok(()),
-        Some(_) => {}
-        None => message = format!("{}\n{message}", preview.join("\n")),
-    }
-    let hint = Hint::words("to accept all that, repeat the command with --yes");
-    Err(Error::new(Code::NotConfirmed, message).hint(hint))
 }

@@ -25,6 +25,8 @@ pub(super) enum Setting {
     /// The same, if the clone only lands, and has no hooks.
     LandingAccount,
     /// A clone that does not know whether its server is a hosted forge.
+    /// A clone for whose key the forge reserves the protected refs.
+    Reserved,
     UnknownServer,
     NoRemote,
     /// A clone whose panel is on this machine.
@@ -45,7 +47,7 @@ impl Setting {
             Self::UnknownServer => {
                 " The server was not tested. If it is your own, run `doctor` there too."
             }
-            Self::NoRemote => "",
+            Self::NoRemote | Self::Reserved => "",
             Self::Panel => " The panel's gate was not tested, and no reviewer was run.",
             Self::PanelElsewhere => " The panel and the forge were not tested.",
         }

@@ -42,9 +42,10 @@ pub(super) fn summary(
         lines.push(history.to_owned());
     }
     if charter.version().has_approval && team.founded.pushed_to.is_some() {
-        let advice =
-            "Members and servers need git-quorum 0.9.0 or later. An older one finds no ledger.";
-        lines.push(advice.to_owned());
+        lines.push(format!(
+            "Members and servers need a git-quorum that knows format {}. An older one refuses the ledger.",
+            charter.version().number
+        ));
     }
     lines.push("To put the team to work:".to_owned());
     for (number, step) in (1..).zip(steps) {

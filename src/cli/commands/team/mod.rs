@@ -11,6 +11,7 @@ mod one_person;
 mod plan;
 mod protection;
 mod remove;
+mod reserve;
 mod test_advice;
 mod watch;
 
@@ -35,6 +36,7 @@ command_table! {
 
     New(new::NewArgs) "new";
     Watch(watch::TeamWatchArgs) "watch";
+    Reserve(reserve::ReserveArgs) "reserve";
     Remove(remove::RemoveArgs) "remove";
 }
 

@@ -39,6 +39,7 @@ use crate::cli::commands::policy_args::PolicyArgs;
 use crate::cli::commands::watch::earlier_options;
 use crate::cli::output::NextLine;
 use crate::cli::reply::{never, reply};
+use crate::cli::reservation::{self, Reserve};
 use crate::cli::run_options::{ReadArgs, host};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, panel, shell};
@@ -135,9 +136,13 @@ pub(crate) struct NewArgs {
     unconfined: bool,
     #[command(flatten)]
     ci: CiArgs,
-    /// The file with the token that reads the forge's CI. It stays there, and quorum.ciTokenFile
-    /// names it.
-    #[arg(long, value_name = "FILE", requires = "ci")]
+    /// Let GitHub or Gitea refuse each push but the landings of the box, as `team reserve` does. On a
+    /// terminal, a team without names is asked that anyway.
+    #[arg(long, conflicts_with = "names")]
+    reserve: bool,
+    /// The file with your token for the forge. With --ci it reads the CI: it stays there, and
+    /// quorum.ciTokenFile names it. Otherwise it only reserves the branch, and is not kept.
+    #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
     /// Merge lines only in these paths, as in .gitignore. Repeat for each.
     #[arg(long, value_name = "PATTERN", requires = "tests")]
@@ -307,7 +312,10 @@ fn make_team(repo: Repo, args: &NewArgs, layout: Layout) -> CommandResult {
     });
     let text = match (layout, request.approvers.as_slice()) {
         (Layout::OneClone, [approver]) => {
+            let (is_reserved, notes) = offer_reservation(&session, &context, args);
+            answer = answer.notes(notes.into_iter().map(Note::ToDo));
             let newly_made = NewlyMade {
+                is_reserved,
                 session: &session,
                 team: &answer.view.team,
                 approver,
@@ -326,6 +334,39 @@ fn make_team(repo: Repo, args: &NewArgs, layout: Layout) -> CommandResult {
     Ok(reply(answer, |_| text, never)?.showing_next(NextLine::InText))
 }
 
+/// Reserves the branch if she wants that. Returns whether it has, and the notes. The team works without it.
+fn offer_reservation(session: &Session, context: &Context, args: &NewArgs) -> (bool, Vec<String>) {
+    let request = Reserve {
+        token_file: args.token_file.clone(),
+        is_confirmed: args.reserve && args.yes,
+        ..Reserve::default()
+    };
+    let outcome = if args.reserve {
+        reservation::reserve(session, context, &request).map(Some)
+    } else if args.yes {
+        // Scripts must not change a forge's settings unasked.
+        Ok(None)
+    } else {
+        reservation::offer(session, context, &request)
+    };
+    match outcome {
+        Ok(Some(reserved)) => (true, reserved.warnings),
+        Ok(None) => (false, Vec::new()),
+        Err(error) => {
+            let way_on = error
+                .offered_hint()
+                .map_or(String::new(), |hint| format!(" To go on, {}.", hint.text));
+            (
+                false,
+                vec![format!(
+                    "The branch is not reserved. {}{way_on}",
+                    error.message
+                )],
+            )
+        }
+    }
+}
+
 /// Puts the settings with which the tests were tried into the record. Returns the notes.
 fn record_settings(
     session: &Session,
@@ -337,7 +378,8 @@ fn record_settings(
         given: TestSettings::from_iter(args.read.settings()?),
         earlier: earlier_options(&session.repo),
         replaces_watcher: false,
-        accepts_git_settings: args.unconfined || args.token_file.is_some(),
+        accepts_git_settings: args.unconfined
+            || (args.token_file.is_some() && args.ci.names().is_some()),
         // A repeated run has made no key, and an agent may have set anything since the first one.
         is_agreed: keys.has_new_passphrase(),
     };

@@ -19,6 +19,7 @@ use git_quorum_team::{
 use super::first_tests::Readiness;
 use super::test_advice::advice_on_tests;
 use crate::cli::commands::watch::start_team_watcher;
+use crate::cli::reservation::WHAT_REMAINS;
 use crate::cli::run_options::host;
 use crate::cli::{Failure, shell};
 
@@ -99,6 +100,8 @@ pub(super) struct NewlyMade<'a> {
     pub start: &'a StartingPoint,
     pub readiness: &'a Readiness,
     pub protection: &'a Protection,
+    /// Whether the forge refuses all pushes but those of the box.
+    pub is_reserved: bool,
 }
 
 impl NewlyMade<'_> {
@@ -212,14 +215,15 @@ impl NewlyMade<'_> {
         if let Some(remote) = &self.start.remote {
             let address = self.session.repo.fetch_address(remote)?;
             lines.push(match GitAddress::parse(&address).local_path() {
+                _ if self.is_reserved => format!("{} refuses each push there but those of the box. {WHAT_REMAINS}", quote::line(remote)),
                 Some(path) => format!(
                     "To make the server refuse other changes: git --git-dir={} quorum install --server",
                     quote::shell_word(path)
                 ),
                 None => format!(
                     "{} still accepts any push. On a server of your own, run `git --git-dir=. quorum \
-                     install --server`. On a forge, `git quorum verify` finds a push that nobody \
-                     approved.",
+                     install --server`. On GitHub or Gitea, run `git quorum team reserve`. Anywhere, \
+                     `git quorum verify` finds a push that nobody approved.",
                     quote::line(remote)
                 ),
             });

@@ -14,7 +14,7 @@ pub const PASSPHRASE: &str = "correct horse";
 
 /// Returns the commands of the recipe that have this name in their prompts.
 fn commands(name: &str) -> Vec<String> {
-    let text = page("docs/getting-started/you-and-your-agents.md");
+    let text = page("docs/getting-started/you-and-your-agents.md") + &page("docs/guides/forges.md");
     let lines = text
         .lines()
         .filter_map(|it| it.strip_prefix(name)?.strip_prefix("$ "));

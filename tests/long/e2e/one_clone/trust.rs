@@ -67,7 +67,7 @@ fn a_change_of_the_docs_lands_without_her_and_no_report_calls_it_approved() {
         "guide",
         "echo b >docs/b.md && git mv README.md docs/readme.txt",
     );
-    watch_until(&team.her, || has_landed(&team.her, "docs/b.md"));
+    watch_until(&team.her, || team.her.dir.join("docs/b.md").exists());
     assert!(
         agent
             .works("git quorum propose --wait")
@@ -80,7 +80,7 @@ fn a_change_of_the_docs_lands_without_her_and_no_report_calls_it_approved() {
     team.ann(&["approve", &change]);
     assert_eq!(team.ann(&["next"])["unread"], Value::Null);
     let reports = team.her.works(
-        "git pull -q --ff-only && git quorum why docs/b.md && git quorum verify --backed; git quorum audit",
+        "git quorum why docs/b.md && git quorum verify --backed; git quorum audit",
     );
     for words in [
         "(trusted paths, so no person was needed)",
@@ -386,9 +386,8 @@ fn a_trusted_model_approves_its_paths_and_she_can_still_land_what_it_rejects() {
 
     offer(team, "sound", "echo fine >tests/sound");
     models.until(|| has_landed(&team.her, "tests/sound"));
-    let why = team
-        .her
-        .works("git pull -q --ff-only && git quorum why tests/sound");
+    models.until(|| team.her.dir.join("tests/sound").exists());
+    let why = team.her.works("git quorum why tests/sound");
     assert!(why.contains("approved by lint (trusted paths"), "{why}");
 
     let (_, mixed) = offer(team, "mixed", "echo 1 >tests/mixed && echo 1 >code");

@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use git_quorum_core::charter::RefName;
 use git_quorum_forge::{self as api, Address, Answer, Kind};
+use git_quorum_forge_ci::access::Gh;
 use git_quorum_repository::repo::Environment;
 use git_quorum_team::{Note, Result};
 
 use super::address::push_addresses;
-use super::token::{Credential, Gh};
+use super::token::{Credential, find_gh};
 use crate::service::forge::MirrorState;
 use crate::start::detect;
 use crate::start::request::{Site, Start, require_yes};
@@ -60,7 +61,7 @@ fn branch_that_requires_requests(site: &Site<'_>, request: &Start) -> Option<Str
     Address::parse(&url, Kind::GitHub).ok()?;
     let source = match &request.token_file {
         Some(file) => Source::File(Credential::read(file).ok()?),
-        None => Source::Gh(Gh::find(site, &url)?),
+        None => Source::Gh(find_gh(site, &url)?),
     };
     let git = site.repo.environment().clone();
     // The thread may outlast the limit. It only reads, and ends with the process.
@@ -75,7 +76,7 @@ fn branch_that_requires_requests(site: &Site<'_>, request: &Start) -> Option<Str
 fn ask_forge(url: &str, source: Source, branch: &str, git: &Environment) -> Option<Answer> {
     let credential = match source {
         Source::File(credential) => credential,
-        Source::Gh(gh) => gh.credential()?,
+        Source::Gh(gh) => Credential::of_gh(&gh)?,
     };
     let forge = credential.connect(&api::detect(url).ok()?, git).ok()?;
     Some(forge.rules(branch).ok()?.requires_requests)

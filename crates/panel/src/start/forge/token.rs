@@ -1,10 +1,9 @@
 //! The token or the App's key for the forge: where `start` gets it, and where a panel keeps it.
 
-use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::path::Path;
 
 use git_quorum_forge::{self as api, Address, Forge, Kind};
-use git_quorum_forge_ci::access::Identity;
+use git_quorum_forge_ci::access::{Gh, Identity};
 use git_quorum_repository::quote;
 use git_quorum_repository::repo::Environment;
 use git_quorum_team::file::{create_private_directory, directory_of, replace};
@@ -48,6 +47,12 @@ impl Credential {
         Ok(Self::of(&text))
     }
 
+    /// Returns `None` unless `gh` is logged in to the host.
+    pub(crate) fn of_gh(gh: &Gh) -> Option<Self> {
+        let credential = Self::of(&gh.token()?);
+        Identity::parse(&credential.0).is_ok().then_some(credential)
+    }
+
     fn of(text: &str) -> Self {
         let used = if Identity::is_of_app(text) {
             text
@@ -60,7 +65,7 @@ impl Credential {
     /// Offers the token of `gh` to the person. Fails if there is none, or she declines.
     pub(crate) fn ask(site: &Site<'_>, url: &str, kind: Kind) -> Result<Self> {
         if let Some(person) = site.person
-            && let Some(credential) = Gh::find(site, url).and_then(|gh| gh.credential())
+            && let Some(credential) = find_gh(site, url).and_then(|gh| Self::of_gh(&gh))
         {
             let warning = "The token of gh acts as you in all your repositories. \
                            --token-file FILE can give a narrower one.";
@@ -102,33 +107,7 @@ fn bad_key(file: &Path, error: &api::Error) -> Error {
     usage(format!("{}: {error}.", quote::path(file)), next)
 }
 
-/// GitHub's command line program, and the host of a remote.
-pub(crate) struct Gh {
-    program: PathBuf,
-    host: String,
-}
-
-impl Gh {
-    /// Returns `None` if `gh` is not installed, or the remote is no repository on a forge.
-    pub(crate) fn find(site: &Site<'_>, url: &str) -> Option<Self> {
-        let page = Address::parse(url, Kind::GitHub).ok()?.web_url();
-        Some(Self {
-            program: find_program("gh", site.top(), site.host).ok()?,
-            host: page.split('/').nth(2)?.to_owned(),
-        })
-    }
-
-    /// Returns `None` unless `gh` is logged in to the host.
-    pub(crate) fn credential(&self) -> Option<Credential> {
-        let output = Command::new(&self.program)
-            .args(["auth", "token", "--hostname", &self.host])
-            // `gh` prints these for any host, and the token must not reach another forge.
-            .env_remove("GH_ENTERPRISE_TOKEN")
-            .env_remove("GITHUB_ENTERPRISE_TOKEN")
-            .stdin(Stdio::null())
-            .output()
-            .ok()?;
-        let credential = Credential::of(&Zeroizing::new(String::from_utf8(output.stdout).ok()?));
-        (output.status.success() && Identity::parse(&credential.0).is_ok()).then_some(credential)
-    }
+/// Returns `None` if `gh` is not installed, or the remote is no repository on a forge.
+pub(crate) fn find_gh(site: &Site<'_>, url: &str) -> Option<Gh> {
+    Gh::new(find_program("gh", site.top(), site.host).ok()?, url)
 }

@@ -172,7 +172,11 @@ impl Repo {
     }
 
     /// Returns the values of a setting of a remote. An empty value clears the ones before.
-    fn remote_values(&self, remote: &str, variable: &str) -> Result<Vec<String>, RepoError> {
+    pub(super) fn remote_values(
+        &self,
+        remote: &str,
+        variable: &str,
+    ) -> Result<Vec<String>, RepoError> {
         let key = format!("remote.{remote}.{variable}");
         let settings = self.settings()?;
         let mut values = Vec::new();

@@ -6,6 +6,7 @@ pub(super) mod configured;
 pub(super) mod deadline;
 pub(super) mod downloads;
 pub(super) mod error;
+pub(super) mod landing_key;
 pub(super) mod lfs;
 mod link;
 mod listener;

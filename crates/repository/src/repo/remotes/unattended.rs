@@ -76,21 +76,23 @@ impl Repo {
         };
         // These two come last, because `HER_HELPERS` leaves them out.
         settings.extend([("credential.helper".to_owned(), String::new()), helper]);
-        let mut env = self.env.clone();
+        let mut repo = self.clone();
         for (name, value) in NO_PROMPTS {
-            env.set(name, value);
+            repo.env.set(name, value);
         }
-        env.set("GIT_SSH_COMMAND", ssh);
-        env.set("GIT_CONFIG_COUNT", settings.len().to_string());
+        repo.env.set("GIT_SSH_COMMAND", ssh);
+        Ok(repo.with_settings_in_environment(settings))
+    }
+
+    /// Lets these settings take the place of those that the environment has.
+    pub(super) fn with_settings_in_environment(mut self, settings: Vec<(String, String)>) -> Repo {
+        self.env.set("GIT_CONFIG_COUNT", settings.len().to_string());
         for (index, (key, value)) in settings.into_iter().enumerate() {
-            env.set(&format!("GIT_CONFIG_KEY_{index}"), key);
-            env.set(&format!("GIT_CONFIG_VALUE_{index}"), value);
+            self.env.set(&format!("GIT_CONFIG_KEY_{index}"), key);
+            self.env.set(&format!("GIT_CONFIG_VALUE_{index}"), value);
         }
-        Ok(Repo {
-            env,
-            settings: SettingsCache::default(),
-            ..self.clone()
-        })
+        self.settings = SettingsCache::default();
+        self
     }
 
     /// Returns the same repository, with the present token of the App in a [`Login::Token`].

@@ -219,7 +219,14 @@ fn push_once(
 
 fn logged_push(repo: &Repo, remote: &str, refs: &[RefPush]) -> Result<PushReport, TransportError> {
     let start = Instant::now();
-    let result = repo.push(remote, refs, true);
+    let mut lander = None;
+    if refs
+        .iter()
+        .any(|push| !push.name.starts_with("refs/quorum/"))
+    {
+        lander = repo.with_landing_key(remote)?;
+    }
+    let result = lander.as_ref().unwrap_or(repo).push(remote, refs, true);
     let outcome = match &result {
         Ok(report) if report.is_ok() => "pushed",
         Ok(_) => "push refused",

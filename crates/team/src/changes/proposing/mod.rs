@@ -14,6 +14,7 @@ pub(crate) mod local_change;
 mod new_credentials;
 mod old_base;
 mod other_history;
+pub mod outside_request;
 mod own_hooks;
 mod own_merge;
 pub mod owners_override;

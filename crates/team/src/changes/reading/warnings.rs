@@ -16,6 +16,7 @@ use crate::changes::hazards::binaries::BinaryGuard;
 use crate::changes::hazards::credentials::AddedCredentials;
 use crate::changes::hazards::guards::{Hazard, HazardKind, inspect};
 use crate::changes::standing::proposal::ProposalView;
+use crate::changes::versions::outsiders::outside_request;
 use crate::changes::workspace::borrowed::Borrowed;
 use crate::{Clock as _, Result, Session, SystemClock};
 
@@ -44,6 +45,12 @@ impl Session {
             return Ok(Vec::new());
         }
         let mut warnings = unusual_passes(&self.loaded.tally, change.change_id);
+        if let Some(number) = outside_request(&self.loaded.tally, change.change_id) {
+            warnings.push(format!(
+                "An outsider wrote this change, as pull request {number}. Its tests run only after \
+                 the approval, and may then get secrets."
+            ));
+        }
         let commits = new_commits(
             self,
             Span {

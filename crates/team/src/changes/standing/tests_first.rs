@@ -13,6 +13,7 @@ use super::value::Standing;
 use crate::changes::checks::disputes::disputes;
 use crate::changes::checks::failures::failed_checks;
 use crate::changes::checks::no_result::could_not_check;
+use crate::changes::versions::outsiders::has_unapproved_outside_code;
 use crate::changes::versions::stacks::is_tested_as_it_is;
 
 /// Returns the runs that the review waits for. There are none after a failure, because it is then the
@@ -25,7 +26,9 @@ pub(super) fn awaits_tests(
     machine: &MachineFacts,
 ) -> Option<Vec<Due>> {
     tally.ref_change(id)?.to?;
-    if !machine.watchers.values().any(|own| own.takes_unapproved) {
+    if has_unapproved_outside_code(tally, id)
+        || !machine.watchers.values().any(|own| own.takes_unapproved)
+    {
         return None;
     }
     let report = tally.report(id)?;

@@ -17,6 +17,7 @@ use super::waiver::waiver;
 use crate::approver::{approvers, is_approver, is_model};
 use crate::changes::checks::no_result::last_notice;
 use crate::changes::discussion::former_members::is_removed;
+use crate::changes::versions::outsiders::has_unapproved_outside_code;
 use crate::changes::versions::stacks::is_approved;
 use crate::changes::workspace::attendance::AgentState;
 use crate::session::test_settings::has_approvals_of_quorum;
@@ -196,6 +197,7 @@ impl Change<'_> {
         let id = self.proposal.id;
         let is_approved = is_approved(self.tally, id);
         let is_refused = match watcher {
+            _ if has_unapproved_outside_code(self.tally, id) => true,
             // A forge's CI gets only approved code.
             _ if self.charter.ci_of(check).is_some() => !is_approved,
             Some(watcher) if self.has_code() && is_approved => {

@@ -7,6 +7,7 @@ pub mod inherited;
 pub mod model_reviews;
 pub mod notices;
 pub mod open;
+pub(crate) mod outsiders;
 pub(crate) mod proposal_state;
 pub mod replacements;
 pub mod request_versions;

@@ -40,6 +40,7 @@ use crate::changes::landing::renew::renew_first;
 use crate::changes::reviewing::check::check;
 use crate::changes::reviewing::doubts::doubts_to_sign;
 use crate::changes::versions::open::can_go_on;
+use crate::changes::versions::outsiders::has_unapproved_outside_code;
 use crate::changes::versions::stacks::{is_below, is_tested_as_it_is};
 use crate::error::{Error, Result};
 use crate::session::Session;
@@ -591,8 +592,10 @@ impl<'a> Machine<'a> {
     }
 
     fn may_run_code(&self, proposal: EntryId) -> bool {
-        !matches!(self.protection, Protection::Unavailable(_))
-            || has_approvals_of_quorum(&self.session.loaded.tally, proposal)
+        let tally = &self.session.loaded.tally;
+        let is_protected = !matches!(self.protection, Protection::Unavailable(_));
+        (is_protected || has_approvals_of_quorum(tally, proposal))
+            && !has_unapproved_outside_code(tally, proposal)
     }
 
     /// The forge's CI needs approvals whatever protects this machine, and a command needs protection.
