@@ -178,8 +178,8 @@ pub(crate) struct ProposeArgs {
     /// Do not approve the proposal at once.
     #[arg(long)]
     no_approve: bool,
-    /// Approve with an override, in place of a quorum. Its reason is the description, or the title.
-    /// In a clone with an owner, she signs the override.
+    /// Approve with an override, in place of a quorum. Its reason is the description. Without one, -m
+    /// gives the reason, and the change keeps its title. In a clone with an owner, she signs the override.
     #[arg(long = "override", conflicts_with = "no_approve")]
     overrides: bool,
     #[command(flatten)]
@@ -254,11 +254,17 @@ pub(crate) fn run(args: ProposeArgs) -> CommandResult {
     if args.overrides {
         owner = OwnersOverride::open(&shell::open_repo()?, &context, &write)?;
     }
+    // The table of changes would otherwise show her reason in place of the title.
+    let (title, reason) = match args.title {
+        Some(words) if args.overrides && !has_text => (None, Some(words)),
+        title => (title, None),
+    };
     let mut request = Propose {
         onto: args.onto,
         target,
         replaces: args.replaces,
-        title: args.title,
+        title,
+        reason,
         text: has_text.then_some(text),
         because: args.because,
         ratify: args.ratify,
@@ -310,7 +316,7 @@ pub(crate) fn run(args: ProposeArgs) -> CommandResult {
         None => submit(writer, &context, &request),
     })?;
     if let Some(owner) = owner {
-        owner.sign(submitted.id, request.text.as_deref())?;
+        owner.sign(submitted.id, request.reason_of_override())?;
         writer.workspace_mut().session.reload()?;
     }
     let plan = submitted.plan.clone();

@@ -142,13 +142,16 @@ pub(crate) fn table(view: &Audited) -> String {
     let listed = HashSet::from_iter(register.decisions.iter().map(|it| it.facts.proposal));
     let batches = HashSet::from_iter(register.decisions.iter().filter_map(ListedDecision::batch));
     let (kinds, others) = match_events(examination.events(), listed);
+    let bypasses = others.iter().filter_map(Event::bypass);
+    let after_bypass =
+        HashSet::<_>::from_iter(bypasses.filter_map(|bypass| bypass.finding.proposal));
     for row in &register.decisions {
         let id = row.facts.proposal;
         if !register.is_in_sample(Some(id)) {
             continue;
         }
         let record = by_proposal.get(&id).copied();
-        let mut all = Vec::from(cells(row));
+        let mut all = Vec::from(cells(row, after_bypass.contains(&id)));
         if has_forge {
             let request = clearances.get(&id).and_then(|it| it.request.as_ref());
             let outcome = merges.get(&id).map(|it| (it.commit, it.result));
@@ -250,6 +253,7 @@ fn bypass_row(columns: &[&str], name: &RefName, bypass: ProvenBypass<'_>) -> Row
         "commits" => number(bypass.incident.commits.len()),
         "landed" => text(&true),
         "problem" => text(&summary(bypass.finding)),
+        "exceptions" => text(&EventKind::Bypass.code()),
         "merged" => optional(bypass.head.map(|it| &it.time)),
         "written_by" | "merged_by" => text(&records::NOT_RECORDED),
         "approving_models" | "approving_people" => text(&"none"),
@@ -548,7 +552,8 @@ fn written(cell: &Cell) -> String {
     format!("\"{guard}{}\"", text.replace('"', "\"\""))
 }
 
-fn cells(row: &ListedDecision) -> [Cell; COLUMNS.len()] {
+/// A bypass has its exception on its own row, and not on that of the next decision.
+fn cells(row: &ListedDecision, follows_bypass: bool) -> [Cell; COLUMNS.len()] {
     let facts = &row.facts;
     let decision = facts.decision.as_ref();
     let Signer { name, kind, domain } = &facts.proposer;
@@ -568,7 +573,11 @@ fn cells(row: &ListedDecision) -> [Cell; COLUMNS.len()] {
                 check_marks(check)
             )
         });
-    let exceptions = row.exceptions.iter().map(|q| Question::code(*q));
+    let exceptions = row
+        .exceptions
+        .iter()
+        .filter(|question| !follows_bypass || **question != Question::UnexplainedStart)
+        .map(|question| question.code());
     [
         number(row.number),
         text(&facts.proposal),

@@ -239,6 +239,8 @@ pub(crate) struct Row {
     pub cells: Vec<Cell>,
     /// Lines below the cells.
     pub notes: Vec<String>,
+    /// What became of the change, as a word to search for. `None` if the row is no change.
+    pub kind: Option<&'static str>,
 }
 
 impl Row {
@@ -246,11 +248,19 @@ impl Row {
         Self {
             cells: cells.into_iter().map(Into::into).collect(),
             notes: Vec::new(),
+            kind: None,
         }
     }
 
     pub(crate) fn with_notes(self, notes: Vec<String>) -> Self {
         Self { notes, ..self }
+    }
+
+    pub(crate) fn of_kind(self, kind: &'static str) -> Self {
+        Self {
+            kind: Some(kind),
+            ..self
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Lays out a report for a terminal.
 
-use git_quorum_repository::quote;
+use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::wording::{columns, within_columns};
 
 use super::document::{Block, Cell, Document, Item, Section, Table, Verdict};
@@ -88,7 +88,13 @@ fn column_width(table: &Table, column: usize) -> usize {
 }
 
 fn printed(cell: &Cell) -> String {
-    quote::line(&cell.text).replace('\t', " ")
+    let text = cell.text.replace('\t', " ");
+    // Two spaces would pass for the start of the next column.
+    if text.contains("  ") {
+        Untrusted(&text).quoted()
+    } else {
+        quote::line(&text)
+    }
 }
 
 fn length(cell: &Cell) -> usize {

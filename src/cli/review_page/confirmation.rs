@@ -22,11 +22,16 @@ pub(crate) fn confirm_and_sign(
     repo: &Repo,
     reviewer: &Reviewer,
     desk: &Desk,
-    edits: Vec<Edit>,
+    mut edits: Vec<Edit>,
 ) -> std::result::Result<Outcome, Failure> {
     let session = Session::open(repo.clone(), &reviewer.context)?;
     let mut all = Vec::new();
     let mut problems = Vec::new();
+    let lapsed = Vec::from_iter(edits.extract_if(.., |edit| desk.has_lapsed(&session, edit)));
+    desk.drafts.apply(lapsed.iter().map(Edit::deletion))?;
+    if edits.iter().all(|edit| edit.choice().is_none()) {
+        problems.push("Nothing was signed, because the change was replaced, withdrawn or landed. Your words are kept.".to_owned());
+    }
     for (verdict, draft) in with_drafts(&session.loaded.tally, edits) {
         match Finished::of(&session, reviewer, &verdict, draft) {
             Ok(finished) => all.push(finished),
@@ -36,8 +41,6 @@ pub(crate) fn confirm_and_sign(
                     verdict.change.short(),
                     error.message
                 ));
-                // Otherwise every later signature would stumble over it. Her words stay.
-                desk.drafts.apply([verdict.deletion()])?;
             }
         }
     }
@@ -89,6 +92,14 @@ fn listing(all: &[Finished]) -> Text {
             text.append(Text::from("\n    ").with(Role::Pending, quote::line(warning)));
         }
         text.push_str(&Untrusted(&finished.review.summary).barred());
+        for decision in &finished.decisions {
+            let heading = format!(
+                "the same verdict on the design decision on {}",
+                decision.topic
+            );
+            text.append(Text::from("\n    ").with(Role::Heading, heading));
+            text.push_str(&Untrusted(&decision.text).barred());
+        }
         for remark in &finished.review.remarks {
             if remark.proposal != finished.review.proposal {
                 text.push_str(&format!(
@@ -144,8 +155,8 @@ fn reply_lines(finished: &Finished, reply: &ThreadReply) -> Text {
 fn sign(session: Session, reviewer: &Reviewer, desk: &Desk, all: &[Finished]) -> Result<Outcome> {
     let mut writer = Writer::open(session, &reviewer.context, &reviewer.options)?;
     check_may_judge(writer.session(), writer.member())?;
-    let reviews = Vec::from_iter(all.iter().map(|it| it.review.clone()));
-    let answers = sign_reviews(&mut writer, reviews, None)?;
+    let reviews = Vec::from_iter(all.iter().flat_map(Finished::requests));
+    let mut answers = sign_reviews(&mut writer, reviews, None)?.into_iter();
     let session = writer.into_session();
     let mut outcome = Outcome {
         message: format!("Signed {}.", counted(all.len(), "review")),
@@ -153,7 +164,10 @@ fn sign(session: Session, reviewer: &Reviewer, desk: &Desk, all: &[Finished]) ->
     };
     let mut lines = vec![Text::from(outcome.message.clone())];
     let mut notes = Vec::new();
-    for (finished, answer) in all.iter().zip(answers) {
+    for finished in all {
+        let Some(answer) = answers.nth(finished.decisions.len()) else {
+            break;
+        };
         let change = finished.change.change_id;
         desk.drafts
             .apply(finished.draft.edits.iter().map(Edit::deletion))?;

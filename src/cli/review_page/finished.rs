@@ -15,10 +15,12 @@ use git_quorum_team::changes::discussion::thread_reply::ThreadReply;
 use git_quorum_team::changes::discussion::threads::{Thread, check_replies, threads};
 use git_quorum_team::changes::reading::change_view::{Extent, Reader, change_view};
 use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
+use git_quorum_team::changes::reviewing::pending_review::decisions_beside;
 use git_quorum_team::changes::reviewing::remark_check::ChangedFiles;
 use git_quorum_team::changes::reviewing::review_request::ReviewRequest;
-use git_quorum_team::changes::standing::proposal::{ProposalState, ProposalView};
+use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::changes::versions::replacements::replaced_changes;
+use git_quorum_team::questions::design_list::DesignDecisionView;
 use git_quorum_team::{Code, Error, Result, Session};
 
 use super::reviewer::Reviewer;
@@ -36,20 +38,20 @@ pub(super) struct Finished {
     pub threads: Vec<Thread>,
     /// The findings that she dismisses.
     pub dismissed: Vec<TrackedFinding>,
+    /// The design decisions that get the same verdict.
+    pub decisions: Vec<DesignDecisionView>,
     /// What she should know before she signs.
     pub warnings: Vec<String>,
 }
 
-/// Returns each verdict with its draft. A draft also takes what she has written on earlier versions,
-/// unless those have verdicts of their own.
+/// Returns each verdict with its draft, which also has what she has written on earlier versions.
 pub(super) fn with_drafts(tally: &Tally, edits: Vec<Edit>) -> Vec<(Edit, Draft)> {
-    let (mut verdicts, mut rest): (Vec<_>, Vec<_>) =
-        edits.into_iter().partition(|it| it.choice().is_some());
-    verdicts.sort_by_cached_key(|it| replaced_changes(tally, it.change).count());
+    let (verdicts, mut rest): (Vec<_>, Vec<_>) =
+        edits.into_iter().partition(|edit| edit.choice().is_some());
     let mut all = Vec::new();
     for verdict in verdicts {
-        let lineage = lineage_of(tally, verdict.change);
-        let mut edits = Vec::from_iter(rest.extract_if(.., |it| lineage.contains(&it.change)));
+        let mut edits =
+            Vec::from_iter(rest.extract_if(.., |edit| edit.belongs_to(tally, verdict.change)));
         edits.push(verdict.clone());
         all.push((verdict, Draft { edits }));
     }
@@ -66,6 +68,10 @@ fn refusal(message: &str) -> Error {
 
 fn plain_words(words: &str) -> String {
     plain_text(words).trim().to_owned()
+}
+
+fn as_paragraph(remark: &Remark) -> String {
+    format!("About {:#}: {}", remark.place, plain_words(&remark.words))
 }
 
 impl Finished {
@@ -86,11 +92,6 @@ impl Finished {
                 "It changes no files, so you judge it in the terminal.",
             ));
         }
-        if choice == Choice::Approve && view.state == ProposalState::Withdrawn {
-            return Err(refusal(
-                "It was replaced or withdrawn, and no approval moves to a revision.",
-            ));
-        }
         let mut finished = Self {
             review: ReviewRequest {
                 verdict: choice.verdict(),
@@ -99,11 +100,12 @@ impl Finished {
             warnings: Vec::from_iter(why_no_review(session, &view, Some(&reviewer.member))),
             threads: threads(tally, version),
             dismissed: Vec::new(),
+            decisions: decisions_beside(session, &view, &reviewer.member),
             draft,
             choice,
             change: view,
         };
-        finished.add_items(session)?;
+        finished.add_items(session);
         finished.find_dismissed(session, reviewer)?;
         let review = &mut finished.review;
         check_replies(tally, version, &reviewer.member, &review.replies)?;
@@ -134,14 +136,33 @@ impl Finished {
         Ok(finished)
     }
 
-    fn add_items(&mut self, session: &Session) -> Result<()> {
+    fn add_items(&mut self, session: &Session) {
         let mut summaries = Vec::new();
         let mut remarks: BTreeMap<EntryId, Vec<Remark>> = BTreeMap::new();
+        let tally = &session.loaded.tally;
+        let lineage = lineage_of(tally, self.change.change_id);
         for edit in &self.draft.edits {
+            // The author reads no thread of a change that she has withdrawn.
+            let is_orphan = !lineage.contains(&tally.first_version(edit.version));
             match edit.content.clone() {
-                Some(Content::Verdict { hidden, .. }) if !hidden.is_empty() => {
-                    self.warnings
-                        .push(format!("The page says: {}", Untrusted(&hidden).quoted()));
+                Some(Content::Verdict {
+                    hidden, decisions, ..
+                }) => {
+                    let is_final = matches!(self.choice, Choice::Approve | Choice::Close);
+                    self.decisions
+                        .retain(|decision| is_final && decisions.contains(&decision.id));
+                    if !hidden.is_empty() {
+                        self.warnings
+                            .push(format!("The page says: {}", Untrusted(&hidden).quoted()));
+                    }
+                }
+                Some(Content::Remark { remark, .. }) if is_orphan => {
+                    summaries.push(as_paragraph(&remark))
+                }
+                Some(Content::Reply { words, .. } | Content::Dismissal { words, .. })
+                    if is_orphan =>
+                {
+                    summaries.push(plain_words(&words));
                 }
                 Some(Content::Summary { words }) => summaries.push(plain_words(&words)),
                 Some(Content::Remark { mut remark, .. }) => {
@@ -168,15 +189,14 @@ impl Finished {
                     let why = Vec::from_iter(words.split_whitespace()).join(" ");
                     self.review.dismissals.insert(finding, plain_words(&why));
                 }
-                Some(Content::Verdict { .. }) | None => {}
+                None => {}
             }
         }
         for (version, remarks) in remarks {
-            summaries.extend(self.add_remarks(session, version, &remarks)?);
+            summaries.extend(self.add_remarks(session, version, &remarks));
         }
         summaries.retain(|it| !it.is_empty());
         self.review.summary = summaries.join("\n\n");
-        Ok(())
     }
 
     /// Looks up the findings that she dismisses, so that the terminal can show them.
@@ -216,11 +236,7 @@ impl Finished {
         session: &Session,
         version: EntryId,
         remarks: &[Remark],
-    ) -> Result<Vec<String>> {
-        let tally = &session.loaded.tally;
-        if !lineage_of(tally, self.change.change_id).contains(&tally.first_version(version)) {
-            return Err(refusal("A remark of the draft is about another change."));
-        }
+    ) -> Vec<String> {
         let files = ChangedFiles::of(session, version);
         let mut paragraphs = Vec::new();
         for remark in remarks {
@@ -233,11 +249,24 @@ impl Finished {
                 Err(why) => {
                     self.warnings
                         .push(format!("{why} So that remark is part of the summary."));
-                    paragraphs.push(format!("About {:#}: {}", remark.place, remark.words));
+                    paragraphs.push(as_paragraph(remark));
                 }
             }
         }
-        Ok(paragraphs)
+        paragraphs
+    }
+
+    /// Returns its review, after those of its design decisions.
+    pub(super) fn requests(&self) -> impl Iterator<Item = ReviewRequest> {
+        let reason = match self.choice {
+            Choice::Close => "Its change is closed.",
+            _ => "",
+        };
+        let decisions = self.decisions.iter().map(move |decision| ReviewRequest {
+            verdict: self.choice.verdict(),
+            ..ReviewRequest::new(decision.id, reason)
+        });
+        decisions.chain([self.review.clone()])
     }
 
     /// Returns a sentence about the threads that this review leaves open.

@@ -6,7 +6,6 @@ use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
 
 use git_quorum_core::id::EntryId;
-use git_quorum_panel::http::Token;
 use git_quorum_panel::service::dashboard::Reader;
 use git_quorum_panel::service::dashboard::waiting::Waiting;
 use git_quorum_repository::hint::Hint;
@@ -40,7 +39,7 @@ pub(crate) fn review_in_page(request: PageReview) -> CommandResult {
     shell::fetch(&mut session)?;
     let reviewer = Reviewer::choose(&session, request.write)?;
     let source = Source::of(&repo, None);
-    let token = Token::random()?;
+    let (server, token) = listen(&repo, &reviewer, request.port)?;
     let mut path = format!("{}/", token.path());
     let mut asked = None;
     let heading = match &request.proposal {
@@ -81,7 +80,6 @@ pub(crate) fn review_in_page(request: PageReview) -> CommandResult {
         drafts,
         terminal,
     ));
-    let server = listen(&repo, request.port)?;
     let port = server.port();
     let url = format!("http://127.0.0.1:{port}{path}");
     let ticket = Arc::new(Ticket::new(path)?);

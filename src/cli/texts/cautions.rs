@@ -3,8 +3,9 @@
 
 use git_quorum_core::ledger::Statement;
 use git_quorum_repository::quote::{self, Untrusted};
+use git_quorum_repository::repo::objects::patch::FileStat;
 use git_quorum_repository::wording::counted;
-use git_quorum_team::changes::reading::change_view::{ChangeView, PatchView, ReviewMaterial};
+use git_quorum_team::changes::reading::change_view::{ChangeView, ReviewMaterial};
 use git_quorum_team::changes::reading::changed_below::{ChangeBelow, EventBelow};
 
 use super::patch;
@@ -41,12 +42,12 @@ impl Caution {
     }
 }
 
-/// Returns all lists below, for a view and the patch that is shown with it.
+/// Returns all lists below, for a view and the files whose lines are shown with it.
 #[cfg_attr(
     not(feature = "panel"),
     expect(dead_code, reason = "only pages use it")
 )]
-pub(crate) fn all_cautions(view: &ChangeView, patch: Option<&PatchView>) -> Vec<Caution> {
+pub(crate) fn all_cautions(view: &ChangeView, files: &[FileStat]) -> Vec<Caution> {
     let mut all = of_proposal(view);
     if let Some(material) = &view.material {
         all.extend(of_material(material));
@@ -54,7 +55,7 @@ pub(crate) fn all_cautions(view: &ChangeView, patch: Option<&PatchView>) -> Vec<
         all.extend(of_changes_below(material));
         all.extend(not_repeated_in_short(material));
     }
-    let binary = patch.map_or(Vec::new(), |it| patch::warnings(&it.stat));
+    let binary = patch::warnings(files);
     all.extend(binary.into_iter().map(|it| Caution::new(Role::Pending, it)));
     all
 }

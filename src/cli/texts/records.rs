@@ -121,9 +121,14 @@ pub(crate) fn approvers(record: &ChangeRecord) -> Vec<String> {
 
 /// Names the people other than the author who approved. `None` if there are none.
 pub(crate) fn other_people(record: &ChangeRecord) -> Option<String> {
+    marked_people(record, true)
+}
+
+/// The same for a table, which marks no Git authors if the verdict has said that of all changes.
+pub(crate) fn marked_people(record: &ChangeRecord, marks_git_authors: bool) -> Option<String> {
     let names = record.other_people.iter().map(|it| match it.basis {
         _ if it.is_vouched_by_author => format!("{} ({VOUCHED_BY_AUTHOR})", it.name),
-        _ if it.is_git_author => format!("{} ({GIT_AUTHOR})", it.name),
+        _ if it.is_git_author && marks_git_authors => format!("{} ({GIT_AUTHOR})", it.name),
         ApprovalBasis::Signed => it.name.clone(),
         basis => format!("{} ({})", it.name, basis.words()),
     });

@@ -9,7 +9,8 @@ use std::sync::mpsc::{Sender, channel};
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::id::{Digest, EntryId};
 use git_quorum_panel::http::{Request, Response};
-use git_quorum_team::Result;
+use git_quorum_team::changes::reviewing::pending_review::takes_verdict;
+use git_quorum_team::{Result, Session};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -71,9 +72,9 @@ impl Desk {
 
     // A page also opens if the file cannot be read. Its first attempt to save then says why.
 
-    pub(crate) fn draft(&self, change: EntryId) -> Option<Draft> {
+    pub(crate) fn draft(&self, session: &Session, change: EntryId) -> Option<Draft> {
         let mut edits = self.unsigned().ok()?;
-        edits.retain(|it| it.change == change);
+        edits.retain(|edit| edit.belongs_to(&session.loaded.tally, change));
         (!edits.is_empty()).then_some(Draft { edits })
     }
 
@@ -88,10 +89,17 @@ impl Desk {
         self.drafts.read_files().unwrap_or_default()
     }
 
-    /// Returns the changes whose drafts have a verdict.
-    pub(crate) fn finished_drafts(&self) -> Vec<EntryId> {
-        let edits = self.unsigned().unwrap_or_default().into_iter();
-        Vec::from_iter(edits.filter(|it| it.choice().is_some()).map(|it| it.change))
+    /// Returns the changes whose drafts have a verdict that can be signed.
+    pub(crate) fn finished_drafts(&self, session: &Session) -> Vec<EntryId> {
+        let mut edits = self.unsigned().unwrap_or_default();
+        edits.retain(|edit| edit.choice().is_some() && !self.has_lapsed(session, edit));
+        Vec::from_iter(edits.iter().map(|edit| edit.change))
+    }
+
+    /// Returns whether an item is a verdict on a change that takes none any more.
+    pub(crate) fn has_lapsed(&self, session: &Session, edit: &Edit) -> bool {
+        let is_taken = || takes_verdict(session, &session.view(edit.change)?, &self.member);
+        edit.choice().is_some() && !is_taken().unwrap_or(true)
     }
 
     fn unsigned(&self) -> Result<Vec<Edit>> {

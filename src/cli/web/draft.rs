@@ -4,10 +4,12 @@
 //! the later one wins, in the browser as in the program. So an edit may arrive twice or late, and no
 //! tab can erase what another one has written.
 
+use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::wording::counted;
 use git_quorum_team::changes::discussion::remark::Remark;
+use git_quorum_team::changes::reviewing::pending_review::continues;
 use serde::{Deserialize, Serialize};
 
 /// The state of one item.
@@ -32,6 +34,9 @@ pub(crate) enum Content {
         /// What the page has folded or hidden, in words.
         #[serde(default)]
         hidden: String,
+        /// The design decisions that the page has shown with the change.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        decisions: Vec<EntryId>,
     },
     Summary {
         words: String,
@@ -89,6 +94,15 @@ impl Choice {
 }
 
 impl Edit {
+    /// Returns whether the item belongs to the review of a change. Her words follow a revision, and her
+    /// verdict does not.
+    pub(crate) fn belongs_to(&self, tally: &Tally, change: EntryId) -> bool {
+        match self.choice() {
+            Some(_) => self.change == change,
+            None => continues(tally, change, self.change),
+        }
+    }
+
     /// Returns `None` unless the item is a verdict.
     pub(crate) fn choice(&self) -> Option<Choice> {
         match self.content {

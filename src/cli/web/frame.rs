@@ -20,7 +20,7 @@ pub(crate) const ASSETS: &[(&str, &str, &str)] = assets! {
     "image/svg+xml": "calm.svg" "needs.svg";
     "text/javascript": "live.js" "dom.js" "patch.js" "layout.js" "syntax.js";
     "text/javascript": "review.js" "bar.js" "desk.js" "drafts.js" "editors.js" "files.js";
-    "text/javascript": "input.js" "lines.js" "outbox.js" "threads.js";
+    "text/javascript": "input.js" "lines.js" "outbox.js" "refusals.js" "threads.js";
 };
 
 /// The part of a page that is its own.

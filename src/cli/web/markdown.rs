@@ -1,5 +1,7 @@
 //! Shows untrusted Markdown. HTML stays text, no picture is loaded, and no word is left out.
 
+use std::ops::Range;
+
 use maud::{Html, html};
 use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag};
 
@@ -27,10 +29,11 @@ fn rendered(source: &str) -> String {
     let mut page = String::new();
     // A list and no recursion, because the author chooses how deep the elements nest.
     let mut ends = Vec::new();
-    for event in Parser::new_ext(source, options) {
+    for (event, range) in Parser::new_ext(source, options).into_offset_iter() {
         match event {
             Event::Start(tag) => {
-                let element = Element::of(tag);
+                let element =
+                    Element::of_name(&tag, source, range).unwrap_or_else(|| Element::of(tag));
                 page += &element.start;
                 ends.push(element.end);
             }
@@ -91,6 +94,24 @@ impl Element {
             } => Self::link(link_type, &dest_url, &title),
             _ => Self::named("p"),
         }
+    }
+
+    /// Keeps the marks of an emphasis as text where they are more likely a part of a name or a
+    /// pattern, as in `__init__.py` and `src/*/tests/*.rs`. Returns `None` for all other elements.
+    fn of_name(tag: &Tag<'_>, source: &str, range: Range<usize>) -> Option<Self> {
+        let length = match tag {
+            Tag::Emphasis => 1,
+            Tag::Strong => 2,
+            _ => return None,
+        };
+        let mark = source.get(range.start..range.start + length)?;
+        let before = source.get(..range.start)?.chars().next_back();
+        let begins_word =
+            before.is_none_or(|letter| letter.is_whitespace() || "([*\"".contains(letter));
+        (mark.starts_with('_') || !begins_word).then(|| Self {
+            start: mark.to_owned(),
+            end: mark.to_owned(),
+        })
     }
 
     fn named(name: &str) -> Self {
@@ -163,6 +184,8 @@ mod tests {
             ("[//]: # (SECRET)", "[//]: # (SECRET)"),
             ("| a |\n| - |\n| b | SECRET |", "SECRET"),
             ("```SECRET\n```", "SECRET"),
+            ("In __init__.py and _a_", "In __init__.py and _a_"),
+            ("src/*/tests/*.rs, 2*3*4", "src/*/tests/*.rs, 2*3*4"),
             ("&#8238;", "\\u{202e}"),
         ] {
             let page = markdown(text).into_string();

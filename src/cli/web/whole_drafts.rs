@@ -27,8 +27,12 @@ impl WholeDraft {
     pub(super) fn into_edits(self, change: EntryId) -> Vec<Edit> {
         let mut items = Vec::new();
         if let Some(choice) = self.choice {
-            let hidden = String::new();
-            items.push(("verdict".to_owned(), Content::Verdict { choice, hidden }));
+            let verdict = Content::Verdict {
+                choice,
+                hidden: String::new(),
+                decisions: Vec::new(),
+            };
+            items.push(("verdict".to_owned(), verdict));
         }
         if !self.summary.is_empty() {
             let words = self.summary;

@@ -127,10 +127,10 @@ fn long_report(decisions: usize) -> String {
 }
 
 #[test]
-fn the_report_filters_decisions_and_shows_text_by_members_as_text() {
+fn the_report_filters_changes_and_shows_text_by_members_as_text() {
     let page = hostile_report();
     let dom = Browser::new().dom("page.html#q=CHANGE+3,approved+by+bob", &page);
-    assert!(dom.contains(">1 of 3 decisions</output>"));
+    assert!(dom.contains(">1 of 3 changes</output>"));
     assert_eq!(dom.matches("<details hidden").count(), 2);
     assert!(dom.contains("<title>Audit report"));
     assert!(dom.contains("&lt;script&gt;document.title"));

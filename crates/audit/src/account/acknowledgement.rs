@@ -20,7 +20,7 @@ use super::notices::came_before;
 pub struct Acceptance {
     /// The owner, or the members that acknowledged it or approved the next decision.
     pub by: Vec<MemberName>,
-    /// Their reasons, or the title and the first paragraph of that decision.
+    /// Their reasons. If they gave none, the title and the first paragraph of that decision.
     pub reason: String,
     /// When, as they claim. Absent if only an earlier ledger knows.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -103,16 +103,23 @@ impl Period {
         from: Option<&str>,
         to: Option<&str>,
     ) -> Result<Self> {
-        Ok(Self {
+        let period = Self {
             from: from
                 .map(|text| read_bound(moments, text, false))
                 .transpose()?,
             to: to.map(|text| read_bound(moments, text, true)).transpose()?,
-        })
+        };
+        if period.is_reversed() {
+            return Err(
+                Error::new(Code::Usage, "--from is after --to, so the period is empty.")
+                    .hint("swap the two values"),
+            );
+        }
+        Ok(period)
     }
 
     /// Whether the period ends before it begins.
-    pub(crate) fn is_reversed(&self) -> bool {
+    fn is_reversed(&self) -> bool {
         match (self.from, self.to) {
             (Some(Bound::Time(from)), Some(Bound::Time(to))) => to < from,
             (Some(Bound::Place(from)), Some(Bound::Place(to))) => to < from,

@@ -11,6 +11,7 @@ use git_quorum_audit::account::{
 use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::Tally;
 use git_quorum_core::id::{EntryId, Oid};
+use git_quorum_core::ledger::Verdict;
 
 use super::doubted::Doubted;
 use super::facts::signed_facts;
@@ -108,9 +109,18 @@ impl<'a> RowFacts<'a> {
 /// Returns `None` unless the proposal is decided.
 fn approved(tally: &Tally, id: EntryId) -> Option<Acceptance> {
     let facts = signed_facts(tally, id)?;
+    let approvals = facts
+        .reviews
+        .iter()
+        .filter(|review| review.verdict == Verdict::Approve);
+    let texts = approvals
+        .map(|review| review.text.trim())
+        .filter(|text| !text.is_empty());
+    let reasons = Vec::from_iter(texts).join("; ").replace('\n', " ");
     let mut by = facts.decision?.overridden_by;
     by.extend(facts.approved_by.into_iter().map(|it| it.name));
     let reason = match facts.text.split("\n\n").next().unwrap_or_default().trim() {
+        _ if !reasons.is_empty() => reasons,
         "" | MIRROR_MERGE => facts.title,
         text => format!("{}: {}", facts.title, text.replace('\n', " ")),
     };

@@ -19,6 +19,7 @@ use crate::changes::signing::draft::approve;
 use crate::design::{
     Design, DesignDecision, DesignState, DesignText, REPEAL, is_topic, reserving_question, topic,
 };
+use crate::session::settings::team_author;
 use crate::{Answer, Bounded, Code, Error, Result, Session, Writer, hints};
 
 /// How many design decisions of one member may be pending.
@@ -181,9 +182,10 @@ fn publish(writer: &mut Writer, attempt: Attempt<'_>, id: EntryId) -> Result<boo
     Ok(stays)
 }
 
-/// Returns the branch that names the agent. In a team, the member does.
+/// Returns the branch that names the agent. `None` if the member does, because no agents share its key.
 fn own_branch(session: &Session) -> Result<Option<String>> {
-    if !session.is_author_of_panel() {
+    let is_shared = session.repo.is_linked_worktree() && team_author(&session.repo)?.is_some();
+    if !is_shared && !session.is_author_of_panel() {
         return Ok(None);
     }
     let head = session.repo.head()?;

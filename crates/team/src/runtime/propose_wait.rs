@@ -148,7 +148,7 @@ pub fn propose_and_wait(
             }
         }
         if let Some(owner) = owner.take() {
-            owner.sign(id, order.request.text.as_deref())?;
+            owner.sign(id, order.request.reason_of_override())?;
         }
         let mut followed = following_new_key(repo, context, write, |repo, _| {
             let waiting = LoopOptions {

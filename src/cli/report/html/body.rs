@@ -13,6 +13,7 @@ const UNBROKEN: usize = 12;
 
 pub(crate) fn document(document: &Document, anchors: &Anchors) -> Html {
     let verdict = &document.verdict;
+    let first_changes = document.sections.iter().position(has_changes);
     html! {
         header {
             h1 { (said(&document.title)) }
@@ -22,7 +23,29 @@ pub(crate) fn document(document: &Document, anchors: &Anchors) -> Html {
             p { strong { (verdict.word) ":" } " " (said(&verdict.sentence)) }
             (list(&verdict.details))
         }
-        @for part in &document.sections { (section(part, anchors)) }
+        @for (index, part) in document.sections.iter().enumerate() {
+            @if Some(index) == first_changes { (filter()) }
+            (section(part, anchors))
+        }
+    }
+}
+
+fn has_changes(section: &Section) -> bool {
+    section.blocks.iter().any(|block| match block {
+        Block::Table(table) => table.rows.iter().any(|row| row.kind.is_some()),
+        _ => false,
+    })
+}
+
+/// The search field for the tables of changes, hidden until the page's script runs.
+fn filter() -> Html {
+    html! {
+        div class="filter script" role="search" hidden {
+            label for="q" { "Filter" }
+            input id="q" type="search" autocomplete="off" spellcheck="false"
+                placeholder="approved by NAME, bypass";
+            output id="count" for="q" {}
+        }
     }
 }
 
@@ -70,7 +93,7 @@ fn table(table: &Table, anchors: &Anchors) -> Html {
         div class="wide" tabindex="0" { table class="rows" {
             thead { tr { @for name in &table.head { th scope="col" { (name) } } } }
             @for row in &table.rows {
-                tbody {
+                tbody data-kind=[row.kind] {
                     tr { @for it in &row.cells {
                         td class=[wrapping(&it.text)] { (cell(it, anchors)) }
                     } }

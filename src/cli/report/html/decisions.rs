@@ -1,8 +1,5 @@
 //! Lays out the decisions, each folded and with an anchor of its own.
 
-use std::collections::BTreeSet;
-
-use git_quorum_core::consensus::Subject;
 use git_quorum_repository::quote;
 use git_quorum_team::evidence::wording::phrases::day;
 use maud::{Html, html};
@@ -15,7 +12,6 @@ use crate::cli::report::document::{Decision, Emphasis};
 /// report, and would make a large one too large for a browser.
 const CERTIFICATE_BYTES: usize = 2_000_000;
 
-/// The list, with a field that filters it.
 pub(crate) fn decisions(list: &[Decision], anchors: &Anchors) -> Html {
     let certificates = list.iter().filter_map(|it| it.certificate.as_ref());
     let with_certificates = certificates.map(String::len).sum::<usize>() <= CERTIFICATE_BYTES;
@@ -26,30 +22,8 @@ pub(crate) fn decisions(list: &[Decision], anchors: &Anchors) -> Html {
             code { "git quorum certificate ID -o FILE" }
             " writes that file."
         }
-        (filter(list))
+        p class="script" hidden { button id="open" type="button" { "Open all" } }
         @for it in list { (decision(it, anchors, with_certificates)) }
-    }
-}
-
-/// The search field, hidden until the page's script runs. It suggests exceptions, refs and authors.
-fn filter(list: &[Decision]) -> Html {
-    let mut words = BTreeSet::new();
-    for decision in list {
-        words.extend(decision.tags.iter().map(|(it, _)| it.meaning().to_owned()));
-        words.insert(decision.author.clone());
-        if !matches!(decision.subject, Subject::Question(_)) {
-            words.insert(format!("{:#}", decision.subject));
-        }
-    }
-    html! {
-        div class="filter script" role="search" hidden {
-            label for="q" { "Filter" }
-            input id="q" type="search" list="words" autocomplete="off" spellcheck="false"
-                placeholder="main, approved by NAME";
-            datalist id="words" { @for word in words { option value=(quote::line(&word)) {} } }
-            button id="open" type="button" { "Open all" }
-            output id="count" for="q" {}
-        }
     }
 }
 

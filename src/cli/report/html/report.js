@@ -1,52 +1,91 @@
-// Filters the decisions. Everything can be read without this script.
+// Filters the tables of changes. Everything can be read without this script.
 (() => {
   /** @param {string} id */
   const byId = id => document.getElementById(id);
-  const field = /** @type {HTMLInputElement} */ (byId('q'));
-  const count = /** @type {HTMLOutputElement} */ (byId('count'));
-  const button = byId('open');
+  const field = /** @type {HTMLInputElement | null} */ (byId('q'));
   const decisions = /** @type {HTMLDetailsElement[]} */ ([...document.querySelectorAll('#decisions ~ details')]);
-  /** @type {string[][] | undefined} */
-  let rows;
-  if (!field) return;
 
-  /** @param {HTMLDetailsElement} decision */
-  const columnsOf = decision => [...decision.firstElementChild.children].map(it => it.textContent.toLowerCase());
+  /** @param {Node | null | undefined} node */
+  const textOf = node => node?.textContent.toLowerCase() ?? '';
 
-  // Commas separate conditions. A decision meets one if a single column has all of its words.
-  const filter = () => {
-    const parts = field.value.toLowerCase().split(',').filter(part => part.trim());
-    const conditions = parts.map(part => part.trim().split(/\s+/));
-    rows ??= decisions.map(columnsOf);
-    let shown = 0;
-    decisions.forEach((decision, place) => {
-      decision.hidden = !conditions.every(words => rows[place].some(text => words.every(word => text.includes(word))));
-      if (!decision.hidden) shown++;
-    });
-    count.value = conditions.length ? `${shown} of ${decisions.length} decisions` : '';
-  };
+  /**
+   * @typedef {object} Change
+   * @property {HTMLElement} row
+   * @property {HTMLDetailsElement | undefined} decision
+   * @property {Map<string, string[]>} values Those of each column: its whole text, and each item of a list.
+   * @property {string} words All that its row, its section and the tags of its decision say.
+   */
+
+  /** @param {HTMLTableSectionElement} row @returns {Change} */
+  function changeOf(row) {
+    const names = [...row.closest('table').tHead.rows[0].cells].map(textOf);
+    const cells = [...row.rows[0].cells].map(textOf);
+    const link = row.querySelector('a[href^="#"]');
+    const decision = link ? byId(link.getAttribute('href').slice(1)).closest('details') : undefined;
+    const tags = [...(decision?.querySelectorAll('summary i') ?? [])].map(textOf);
+    // A title is no list, and a name can have a remark in parentheses.
+    /** @type {(name: string, text: string) => string[]} */
+    const itemsOf = (name, text) => (name === 'change' ? [] : text.replace(/ \(.*?\)/g, '').split(', '));
+    return {
+      row,
+      decision,
+      values: new Map(names.map((name, index) => [name, [cells[index], ...itemsOf(name, cells[index])]])),
+      words: [row.dataset.kind, textOf(row.closest('section').firstChild), ...cells, textOf(row.rows[1]), ...tags].join('\n'),
+    };
+  }
+
+  /** @type {Change[] | undefined} */
+  let changes;
+
+  // A column's name and one of its values match exactly. Returns `undefined` for any other text.
+  /** @param {string} text */
+  function byColumn(text) {
+    /** @param {Change} change */
+    const hasValue = ({ values }) => {
+      for (const [name, all] of values) if (text.startsWith(`${name} `) && all.includes(text.slice(name.length + 1))) return true;
+      return false;
+    };
+    return changes.some(hasValue) ? hasValue : undefined;
+  }
+
+  // Commas separate conditions, unless they are a part of a value.
+  /** @param {string} query @returns {((change: Change) => boolean)[]} */
+  function conditionsOf(query) {
+    const parts = byColumn(query) ? [query] : query.split(',').map(part => part.trim());
+    return parts.filter(Boolean).map(part => byColumn(part) ?? (change => change.words.includes(part)));
+  }
+
+  function filter() {
+    changes ??= [.../** @type {NodeListOf<HTMLTableSectionElement>} */ (document.querySelectorAll('[data-kind]'))].map(changeOf);
+    const conditions = conditionsOf(field.value.trim().toLowerCase());
+    const shown = new Set(changes.filter(change => conditions.every(holds => holds(change))));
+    const listed = new Set([...shown].map(change => change.decision));
+    for (const change of changes) change.row.toggleAttribute('hidden', !shown.has(change));
+    for (const decision of decisions) decision.toggleAttribute('hidden', conditions.length > 0 && !listed.has(decision));
+    byId('count').textContent = conditions.length ? `${shown.size} of ${changes.length} changes` : '';
+  }
 
   // Follows the address: #q=WORDS filters, and the anchor of a decision opens it.
-  const follow = () => {
+  function follow() {
     const fragment = location.hash.slice(1);
     const words = new URLSearchParams(fragment).get('q');
     const decision = byId(fragment)?.closest('details');
-    if (words !== null || decision?.hidden) {
+    if (field && (words !== null || decision?.hidden)) {
       field.value = words ?? '';
       filter();
+      field.scrollIntoView();
     }
-    if (decision) decision.open = true;
-    if (decision || words !== null) {
-      /** @type {HTMLDetailsElement} */ (byId('details')).open = true;
-      (decision ?? byId('decisions')).scrollIntoView();
-    }
-  };
+    if (!decision) return;
+    decision.open = true;
+    /** @type {HTMLDetailsElement} */ (byId('details')).open = true;
+    decision.scrollIntoView();
+  }
 
-  field.addEventListener('input', () => {
+  field?.addEventListener('input', () => {
     filter();
     history.replaceState(null, '', '#q=' + encodeURIComponent(field.value));
   });
-  button.addEventListener('click', () => {
+  byId('open')?.addEventListener('click', () => {
     const shown = decisions.filter(decision => !decision.hidden);
     const open = !shown.every(decision => decision.open);
     for (const decision of shown) decision.open = open;

@@ -10,6 +10,8 @@ use git_quorum_team::evidence::records::record::Tested;
 use git_quorum_team::evidence::records::{ChangeRecord, DoubtKind, ExceptionKind, OtherPerson};
 use git_quorum_team::evidence::wording::phrases;
 
+use crate::cli::texts::records;
+
 /// How many changes a sentence names. The table has all.
 const NAMED: usize = 10;
 
@@ -21,7 +23,10 @@ const MARKS: [(IsMarked, &str); 2] = [
         |it| it.is_vouched_by_author,
         "only the author has vouched for that person's key",
     ),
-    (|it| it.is_git_author, "that person is also a Git author"),
+    (
+        |it| it.is_git_author,
+        "the commits carry that person's Git name, as those of her agents do",
+    ),
 ];
 
 /// The changes that came in during the period.
@@ -195,6 +200,23 @@ impl<'a> Census<'a> {
             }
         }
         Some(line)
+    }
+
+    /// Names who approved, each with the number of changes. `None` where a quorum approves, because the
+    /// verdict says that.
+    pub(crate) fn approvers(&self) -> Option<String> {
+        let mut counts: BTreeMap<_, usize> = BTreeMap::new();
+        for record in self.those(|record| record.approval_rule.is_some() && record.doubt.is_none())
+        {
+            for name in records::approvers(record) {
+                *counts.entry(name).or_default() += 1;
+            }
+        }
+        let shares = counts
+            .iter()
+            .map(|(name, count)| format!("{name} for {}", self.share(*count)));
+        (!counts.is_empty())
+            .then(|| format!("The approval came from {}.", first_few(shares, NAMED)))
     }
 
     /// Counts the changes that passed their tests, and names the others.

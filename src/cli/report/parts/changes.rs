@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, HashSet};
 
 use git_quorum_core::id::EntryId;
-use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::wording::{TRUSTED_PATHS, counted, with_and, with_commas};
 use git_quorum_team::Bounded;
 use git_quorum_team::evidence::events::{Event, EventKind, Evidence, ProvenBypass};
@@ -74,6 +73,12 @@ pub(crate) fn on_each_ref(
     } else {
         ""
     };
+    let mut people = examined
+        .changes
+        .records
+        .iter()
+        .flat_map(|record| &record.other_people);
+    let marks_git_authors = people.any(|person| !person.is_git_author);
     for (name, events) in by_ref {
         let all = Vec::from_iter(events.iter().filter_map(Event::record));
         let mut counts = Vec::new();
@@ -113,9 +118,12 @@ pub(crate) fn on_each_ref(
         let bypasses = events.iter().filter_map(Event::bypass);
         let following = HashSet::from_iter(bypasses.filter_map(|it| it.finding.proposal));
         let Bounded { shown, more } = cut(events, limit, |it| must_stay(it, &following));
-        let rows = shown.iter().map(|it| match it.evidence {
-            Evidence::Record(record) => row(it.kind, record, nobody),
-            Evidence::Bypass(bypass) => bypass_row(bypass, nobody),
+        let rows = shown.iter().map(|event| {
+            let row = match event.evidence {
+                Evidence::Record(record) => row(event.kind, record, nobody, marks_git_authors),
+                Evidence::Bypass(bypass) => bypass_row(bypass, nobody),
+            };
+            row.of_kind(event.kind.code())
         });
         let table =
             Table::new(&COLUMNS, rows.collect()).without_repetition(OTHER_PERSON, APPROVED_BY);
@@ -193,7 +201,7 @@ fn bypass_row(bypass: ProvenBypass<'_>, nobody: &str) -> Row {
     let cells = [
         head.map_or("", |it| phrases::day(&it.time)).to_owned(),
         commit.short(),
-        head.map_or(String::new(), |it| Untrusted(&it.title).last_field()),
+        head.map_or(String::new(), |it| it.title.clone()),
         records::NOT_RECORDED.to_owned(),
         git_author.unwrap_or_default(),
         "nobody".to_owned(),
@@ -205,7 +213,7 @@ fn bypass_row(bypass: ProvenBypass<'_>, nobody: &str) -> Row {
     Row::new(cells).with_notes(notes)
 }
 
-fn row(kind: EventKind, record: &ChangeRecord, nobody: &str) -> Row {
+fn row(kind: EventKind, record: &ChangeRecord, nobody: &str, marks_git_authors: bool) -> Row {
     let mut notes = Vec::new();
     let attention = match FindingKind::of_change(record) {
         _ if kind == EventKind::NotSynced => "NOT SYNCED",
@@ -232,7 +240,7 @@ fn row(kind: EventKind, record: &ChangeRecord, nobody: &str) -> Row {
         records::author(record).into(),
         with_commas(records::git_authors(record)).into(),
         approved_by(record).into(),
-        records::other_people(record)
+        records::marked_people(record, marks_git_authors)
             .unwrap_or(nobody.to_owned())
             .into(),
         checks(record).into(),
@@ -273,7 +281,7 @@ pub(super) fn approved_by(record: &ChangeRecord) -> String {
 
 fn title(record: &ChangeRecord) -> Cell {
     Cell {
-        text: phrases::title(record),
+        text: phrases::number(record) + &record.title,
         link: record
             .request
             .as_ref()
@@ -300,7 +308,9 @@ pub(crate) fn outside(heading: &str, changes: &[ChangeRecord], limit: usize) -> 
             record.name.short().to_owned().into(),
             approvers.into(),
         ];
-        Row::new(cells).with_notes(records::irregularities(record, &[], None))
+        Row::new(cells)
+            .with_notes(records::irregularities(record, &[], None))
+            .of_kind("not-landed")
     });
     let table = Table::new(
         &["Date", "Id", "Change", "Author", "Meant for", "Approved by"],

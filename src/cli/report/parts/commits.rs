@@ -1,7 +1,6 @@
 //! The accounts: how many commits have each status, and on request a row for each commit.
 
 use git_quorum_audit::account::CommitStatus;
-use git_quorum_repository::quote::Untrusted;
 use git_quorum_repository::time::rfc3339;
 use git_quorum_repository::wording::{counted, with_commas};
 use git_quorum_team::evidence::account_view::{AccountView, ListedCommit};
@@ -129,7 +128,7 @@ fn row(commit: &ListedCommit, index: &FindingIndex<'_>) -> Row {
         commit.proposer.clone().unwrap_or_default(),
         with_commas(&commit.approved_by),
         author.to_owned(),
-        Untrusted(&commit.head.title).last_field(),
+        commit.head.title.clone(),
     ])
     .with_notes(notes)
 }

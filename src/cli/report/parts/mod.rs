@@ -37,7 +37,6 @@ pub(crate) fn audit(view: &Audited, limit: usize) -> Document {
     let mut verdict = verdict::of(examined, limit);
     let attention = attention::section(&examined.findings, Severity::Exception, limit);
     let census = Census::of(examined);
-    verdict.details.splice(..0, census.tests());
     let mut members = register.charters.iter().flat_map(|it| &it.members);
     if members.any(|it| it.kind == MemberKind::Human) || changes::has_other_people(examined) {
         verdict.details.splice(..0, census.other_people());
@@ -47,6 +46,9 @@ pub(crate) fn audit(view: &Audited, limit: usize) -> Document {
             .details
             .insert(0, "Nothing needs attention.".to_owned());
     }
+    verdict
+        .details
+        .splice(..0, census.approvers().into_iter().chain(census.tests()));
     if !examined.changes.rejected.is_empty() {
         let rejected = counted(examined.changes.rejected.len(), "further change");
         verdict

@@ -8,20 +8,23 @@ import { showAsSigned } from "./editors.js";
 import { linkOf, markOf } from "./files.js";
 import { hiddenInWords } from "./layout.js";
 import { files } from "./lines.js";
+import { refusalOfReview } from "./refusals.js";
 
 const VERDICT = `verdict-${start.change}`;
 
-export function choice() {
+function choice() {
   const content = contentOf(VERDICT);
-  return content?.kind === "verdict" ? content.choice : null;
+  return content?.kind === "verdict" && liveState()?.takes_verdict ? content.choice : null;
 }
 
 /** @param {string | null} choice */
-export function setChoice(choice) {
-  write(VERDICT, start.version, choice && { kind: "verdict", choice, hidden: hiddenInWords() });
+function setChoice(choice) {
+  write(VERDICT, start.version, choice && { kind: "verdict", choice, hidden: hiddenInWords(), decisions: start.decisions });
 }
 
 const remarks = () => contents().filter((it) => it.kind !== "summary" && it.kind !== "verdict");
+
+const refusal = () => (choice() ? refusalOfReview(choice()) : "");
 
 function finishedChanges() {
   const others = (liveState()?.finished ?? []).filter((id) => id !== start.change);
@@ -38,17 +41,19 @@ export function nextChange() {
 export function showBar() {
   const count = finishedChanges().length;
   const sign = document.querySelector("#sign");
-  sign.disabled = count === 0 || !mayWrite();
+  sign.disabled = count === 0 || !mayWrite() || !!refusal();
   sign.textContent = count > 1 ? `Confirm ${count} in terminal` : "Confirm in terminal";
   sign.title = count ? "" : "Choose a verdict first";
   const next = document.querySelector("#next");
   next.hidden = !nextChange() || phase.isOver;
   next.href = nextChange()?.address ?? "";
   if (!start.change) return;
+  Object.assign(document.getElementById("refusal"), { textContent: refusal(), hidden: !refusal() });
+  document.querySelector(".verdicts").hidden = !liveState()?.takes_verdict;
   for (const button of desk.querySelectorAll("[data-verdict]")) {
     const { verdict } = button.dataset;
     button.setAttribute("aria-pressed", String(verdict === choice()));
-    button.disabled = !mayWrite() || (["approve", "close"].includes(verdict) && !!liveState()?.revision);
+    button.disabled = !mayWrite() || !liveState()?.takes_verdict;
   }
   const read = files.filter((file) => markOf(file).checked).length;
   const written = remarks();
@@ -62,9 +67,7 @@ export function showBar() {
 export function choose(wanted) {
   if (!desk.querySelector(`[data-verdict=${wanted}]:enabled`)) return;
   setChoice(choice() === wanted ? null : wanted);
-  const summary = document.querySelector("#summary");
-  const needsWords = wanted === "close" || (wanted !== "approve" && remarks().length === 0);
-  if (choice() && needsWords && !summary.value.trim()) summary.focus();
+  if (refusal()) document.querySelector("#summary").focus();
 }
 
 /** @param {boolean} isAsking */
@@ -75,7 +78,7 @@ function setAsking(isAsking) {
 }
 
 export async function sign() {
-  if (!mayWrite()) return;
+  if (!mayWrite() || refusal()) return;
   if (finishedChanges().length === 0) return say("attention", "Choose a verdict first: a, r or o.");
   // The verdict is about the version on this page, and names what is hidden now.
   if (choice()) setChoice(choice());

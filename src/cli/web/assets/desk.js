@@ -27,7 +27,7 @@ export function say(tone, ...content) {
 
 class CommandEnded extends Error {
   constructor() {
-    super(`The command has ended. Run git quorum review --port ${location.port}, and open its address.`);
+    super("The command has ended. Run git quorum review again. If it prints another address, open that.");
   }
 }
 
@@ -39,7 +39,7 @@ export async function post(path, value) {
   const body = JSON.stringify(value);
   const request = { method: "POST", body, keepalive: body.length < 16_000 };
   const response = await fetch(`${desk.dataset.address}/${path}`, request).catch(Response.error);
-  // A new command on the same port has another token.
+  // Another program may have taken the port.
   if (response.type === "error" || response.status === 403) throw new CommandEnded();
   if (!response.ok) throw new Error(await response.text());
   return response;

@@ -4,6 +4,7 @@ import { mayWrite, start } from "./desk.js";
 import { element, pathOf } from "./dom.js";
 import { contentOf, newId, onEdit, write } from "./drafts.js";
 import { fileAt, insertBox, isRemoved, nearestRow, numberOf, removeBox, rowsOf, selection, sourceOf } from "./lines.js";
+import { refusalOfText } from "./refusals.js";
 
 // The earlier version at which the patch starts, if it is not whole.
 const since = document.querySelector(".files")?.dataset.since;
@@ -78,11 +79,14 @@ function open(id, version, content) {
   const name = nameOf(version, content);
   const isMark = content.kind === "reply" && content.is_done;
   const text = Object.assign(element("textarea", ""), { value: content.words, rows: 2, readOnly: !mayWrite() });
+  // After Back, the browser would fill the fields by their order, with the words of other remarks.
+  text.autocomplete = "off";
   text.ariaLabel = name;
   text.hidden = isMark && !content.words;
   if (content.kind === "dismissal") text.placeholder = "Why? The model reads this. You can leave it empty.";
   const remove = element("button", "", isMark || content.kind === "dismissal" ? "Undo" : "Delete");
-  const box = element("div", "draft", element("p", "meta", `${name}, not signed yet`, remove), text);
+  const refusal = element("p", "refusal", refusalOfText(content));
+  const box = element("div", "draft", element("p", "meta", `${name}, not signed yet`, remove), text, refusal);
   boxes.set(id, box);
   place(box, version, content);
   const discard = () => (contentOf(id) ? write(id, version, null) : close(id));
@@ -189,6 +193,7 @@ function show({ id, version, content }) {
   if (!content) close(id);
   if (content && !text) open(id, version, content);
   else if (text && text.value !== words) text.value = words;
+  if (content) boxes.get(id)?.querySelector(".refusal").replaceChildren(refusalOfText(content));
 }
 
 onEdit(show);

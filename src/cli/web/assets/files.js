@@ -2,7 +2,7 @@
 
 import { explain, post, say, start } from "./desk.js";
 import { isOnScreen, neighbourOf } from "./dom.js";
-import { LINE, clearSelection, files, select, selection, visibleRowsOf, visibleSelection } from "./lines.js";
+import { LINE, clearSelection, files, select, selection, shownFiles, visibleRowsOf, visibleSelection } from "./lines.js";
 
 const links = [...document.querySelectorAll(".tree a")];
 /** @param {HTMLDetailsElement} file */
@@ -30,11 +30,18 @@ export function mark(file, isRead) {
 }
 
 function presentFile() {
+  if (selection.file && isOnScreen(selection.file)) return selection.file;
   const selected = selection.thread ?? selection.cursor;
   const file = selected?.closest(".file");
   if (file && isOnScreen(file.open ? selected : file)) return file;
-  return files.find((file) => file.getBoundingClientRect().bottom > 48) ?? files.at(-1);
+  return shownFiles().find((file) => file.getBoundingClientRect().bottom > 48) ?? shownFiles().at(-1);
 }
+
+/**
+ * @param {HTMLDetailsElement} file
+ * @param {number} step
+ */
+const fileBeside = (file, step) => shownFiles()[shownFiles().indexOf(file) + step];
 
 /** @param {HTMLDetailsElement | undefined} file */
 export function goToFile(file) {
@@ -42,14 +49,15 @@ export function goToFile(file) {
   const row = file.open && visibleRowsOf(file)[0];
   if (row) select(row, false);
   else clearSelection();
+  selection.file = file;
   file.scrollIntoView();
 }
 
 /** @param {number} step */
 export function stepFile(step) {
   const present = presentFile();
-  const isBelow = !selection.cursor && !selection.thread && present?.getBoundingClientRect().top > 48;
-  goToFile(isBelow && step > 0 ? present : files[files.indexOf(present) + step]);
+  const isBelow = !selection.file && !selection.cursor && !selection.thread && present?.getBoundingClientRect().top > 48;
+  goToFile(isBelow && step > 0 ? present : fileBeside(present, step));
 }
 
 /**
@@ -58,7 +66,7 @@ export function stepFile(step) {
  */
 export function stepLine(step, extend) {
   const { cursor, thread } = selection;
-  const open = files.filter((it) => it.open && it.querySelector(LINE));
+  const open = shownFiles().filter((file) => file.open && file.querySelector(LINE));
   let row;
   if (thread && visibleSelection()) {
     row = neighbourOf(open.flatMap(visibleRowsOf), thread, step);
@@ -80,7 +88,7 @@ export function markAndGoOn() {
   const file = presentFile();
   if (!file) return;
   mark(file, !markOf(file).checked);
-  if (!file.open) goToFile(files[files.indexOf(file) + 1]);
+  if (!file.open) goToFile(fileBeside(file, 1));
 }
 
 export function toggleFold() {

@@ -107,6 +107,9 @@ document.addEventListener("keydown", (event) => {
     if (event.key === "Escape" || (event.key === "Enter" && hasModifier)) event.target.blur();
     return;
   }
+  if (event.target instanceof HTMLInputElement && event.target.type === "search") return;
+  // Alt and a letter open the browser's menus. Some keyboards need Alt for other characters.
+  if (document.querySelector("#keys").open || (event.altKey && /^\p{L}$/u.test(event.key))) return;
   const action = EVERYWHERE[event.key] ?? (start.change ? ON_CHANGE : ON_LIST)[event.key];
   if (!action || hasModifier) return;
   event.preventDefault();

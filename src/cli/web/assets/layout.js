@@ -1,4 +1,4 @@
-// Shows a patch side by side, hides changes of white space, and says what is out of sight.
+// Shows a patch side by side, hides files and changes of white space, and says what is out of sight.
 
 import { pathOf } from "./dom.js";
 
@@ -16,6 +16,8 @@ export function hiddenInWords() {
   const sentences = [];
   if (folded.length) sentences.push(`Folded: ${folded.slice(0, NAMED_FILES).map(pathOf).join(", ")}${others}.`);
   if (lines) sentences.push(`Hidden: changes of white space in ${lines} line${lines === 1 ? "" : "s"}.`);
+  const filtered = document.querySelectorAll(".files .file[hidden]").length;
+  if (filtered) sentences.push(`Filtered out: ${filtered} file${filtered === 1 ? "" : "s"}.`);
   return sentences.join(" ");
 }
 
@@ -76,7 +78,16 @@ const near = new IntersectionObserver(
   { rootMargin: "100% 0px" },
 );
 
+function filterFiles() {
+  const wanted = document.querySelector("#filter")?.value.trim().toLowerCase() ?? "";
+  const links = document.querySelectorAll(".tree a");
+  for (const [index, file] of document.querySelectorAll(".files .file").entries()) {
+    file.hidden = links[index].hidden = !pathOf(file).toLowerCase().includes(wanted);
+  }
+}
+
 function apply() {
+  filterFiles();
   document.body.classList.toggle("hides-space", isOn("hide-space"));
   document.querySelectorAll(".files .file").forEach((file) => near.observe(file));
   showHidden();
@@ -94,7 +105,7 @@ function rememberColumns() {
   }
 }
 
-document.addEventListener("change", ({ target }) => target instanceof Element && target.matches(".option input") && apply());
+document.addEventListener("input", ({ target }) => target instanceof Element && target.matches(".option input") && apply());
 for (const event of ["expanded", "inserted"]) {
   document.addEventListener(event, ({ target }) => target instanceof Element && arrange(target));
 }

@@ -4,6 +4,7 @@ import { element, isOnScreen, pathOf } from "./dom.js";
 
 export const LINE = "tr.kept, tr.added, tr.removed";
 export const files = [...document.querySelectorAll(".files .file")];
+export const shownFiles = () => files.filter((file) => !file.hidden);
 
 /** @param {string} path */
 export const fileAt = (path) => files.find((it) => pathOf(it) === path);
@@ -17,7 +18,7 @@ export const sourceOf = (row) => row.cells[2].textContent.slice(1);
 /** @param {HTMLDetailsElement} file */
 export const rowsOf = (file) => [...file.querySelectorAll(LINE)];
 /** @param {HTMLDetailsElement} file */
-export const visibleRowsOf = (file) => rowsOf(file).filter((row) => !row.matches(".hides-space .removed.respaced"));
+export const visibleRowsOf = (file) => rowsOf(file).filter((row) => !row.matches(".hides-space :is(.removed.respaced, .idle)"));
 
 // A renewal or a revision moves lines, so the nearest one with the same text counts.
 /**
@@ -30,7 +31,7 @@ export function nearestRow(rows, number, source) {
   return same.sort((a, b) => Math.abs(numberOf(a) - number) - Math.abs(numberOf(b) - number))[0];
 }
 
-// Puts a box below `row`, or else at the top of its file or of the patch.
+// Puts a box below `row`, or else at the top of its file, or below the patch.
 /**
  * @param {Element} box
  * @param {HTMLDetailsElement} [file]
@@ -55,6 +56,8 @@ export const removeBox = (box) => (box.parentElement?.matches(".said > td") ? bo
 
 // Either the rows from `anchor` to `cursor` are selected, or a thread.
 export const selection = {
+  /** @type {HTMLDetailsElement | null} The file that she has gone to, which may have no line to select. */
+  file: null,
   /** @type {HTMLElement | null} */
   thread: null,
   /** @type {HTMLTableRowElement | null} */
@@ -68,7 +71,7 @@ export const selection = {
 export function clearSelection() {
   for (const row of selection.rows) row.classList.remove("selected");
   selection.thread?.classList.remove("present");
-  Object.assign(selection, { thread: null, cursor: null, rows: [] });
+  Object.assign(selection, { file: null, thread: null, cursor: null, rows: [] });
 }
 
 // Returns the selected line or thread, if she can see it. The keys act on nothing else.
@@ -98,6 +101,9 @@ export function select(row, extend) {
     const rows = visibleRowsOf(file);
     const ends = [rows.indexOf(selection.anchor), rows.indexOf(row)];
     selection.rows = rows.slice(Math.max(0, Math.min(...ends)), Math.max(...ends) + 1);
+    // A range that reaches a removed line, and no added one, is on the old side.
+    const edges = [selection.anchor, row];
+    if (edges.some(isRemoved) && !edges.some((edge) => edge.matches(".added"))) selection.rows = selection.rows.filter(isRemoved);
   }
   for (const it of selection.rows) it.classList.add("selected");
 }

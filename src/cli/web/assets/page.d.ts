@@ -12,12 +12,14 @@ interface Selectors {
   "[data-remark]": HTMLElement;
   "[data-thread]": HTMLElement;
   "[data-verdict]": HTMLButtonElement;
+  "#filter": HTMLInputElement;
   "#keys": HTMLDialogElement;
   "#next": HTMLAnchorElement;
   "#patch": HTMLElement;
   "#side-by-side": HTMLInputElement;
   "#sign": HTMLButtonElement;
   "#summary": HTMLTextAreaElement;
+  ".verdicts": HTMLElement;
   "a[href^='#']": HTMLAnchorElement;
   "li.row a.title": HTMLAnchorElement;
   "td > .draft textarea": HTMLTextAreaElement;
@@ -54,7 +56,7 @@ type Written =
   | { kind: "reply"; thread: string; words: string; is_done: boolean }
   | { kind: "dismissal"; finding: string; words: string };
 
-type Content = Written | { kind: "verdict"; choice: string; hidden: string };
+type Content = Written | { kind: "verdict"; choice: string; hidden: string; decisions: string[] };
 
 /** As in `draft.rs`. */
 interface Edit {
@@ -76,8 +78,12 @@ interface Start {
   /** Absent on the list of changes. */
   change?: string;
   version: string;
-  /** This change, and those that it replaces. */
+  /** This change, and the earlier ones whose words follow it. */
   lineage?: string[];
+  /** The design decisions that the page shows with it. */
+  decisions?: string[];
+  /** The size of a signed text, and the number of remarks in a review. */
+  limits?: { bytes: number; remarks: number };
   edits?: Edit[];
   /** The digests of the files that are marked as read. */
   read: string[];
@@ -86,6 +92,8 @@ interface Start {
 interface LiveState {
   waiting: { id: string; title: string; address: string }[];
   finished: string[];
+  /** Whether a verdict on this change can still matter. */
+  takes_verdict: boolean;
   bypasses: string[];
   /** The address of the version that has replaced this one. */
   revision?: string;

@@ -2,6 +2,9 @@
 
 import { pathOf } from "./dom.js";
 
+// How many lines one step adds at each end of a gap.
+const STEP = 20;
+
 /**
  * @param {number} old
  * @param {number} number
@@ -15,42 +18,71 @@ function keptRow(old, number, text) {
   return row;
 }
 
-// Adds the unchanged lines around the hunks of a file.
+// Returns the lines of the new file. `null` if it is too large, or no text.
+/** @param {HTMLDetailsElement} file */
+async function linesOf(file) {
+  const path = encodeURIComponent(pathOf(file));
+  const response = await fetch(`${file.closest("#patch").dataset.files}?path=${path}`).catch(Response.error);
+  if (!response.ok) return null;
+  /** @type {string[]} */
+  const received = await response.json();
+  return "crlf" in file.dataset ? received.map((line) => line.replace(/\\u\{d\}$/, "")) : received;
+}
+
+// Returns the number of the first new line below the heading of a hunk. NaN for other rows.
+/** @param {HTMLTableRowElement} row */
+function startOfHunk(row) {
+  const heading = row.matches(".hunk") && row.textContent.match(/^@@ -\S+ \+(\d+)(,0)?/);
+  return Number(row.dataset.start ?? (heading ? Number(heading[1]) + (heading[2] ? 1 : 0) : NaN));
+}
+
+// Adds some unchanged lines at both ends of the gap that a heading stands for. Without one, adds all.
+/**
+ * @param {HTMLTableSectionElement} body
+ * @param {string[]} lines
+ * @param {HTMLTableRowElement | null} heading
+ */
+function fillGaps(body, lines, heading) {
+  let next = 1;
+  // How far the old numbers are ahead of the new ones.
+  let lead = 0;
+  /** @type {(first: number, end: number) => HTMLTableRowElement[]} */
+  const rowsOf = (first, end) => lines.slice(first - 1, end - 1).map((text, index) => keptRow(first + index + lead, first + index, text));
+  for (const row of [...body.rows]) {
+    const start = startOfHunk(row);
+    if (row === heading && start - next > 2 * STEP) {
+      if (next > 1) row.before(...rowsOf(next, next + STEP));
+      row.after(...rowsOf(start - STEP, start));
+      row.dataset.start = String(start - STEP);
+    } else if (start && (!heading || row === heading)) {
+      for (const kept of rowsOf(next, start)) row.before(kept);
+      row.remove();
+    }
+    if (start) next = start;
+    if (row.matches(".kept, .added")) next++;
+    lead += Number(row.matches(".removed")) - Number(row.matches(".added"));
+    // Its neighbours would hide that lines are missing between them.
+    row.classList.remove("idle");
+  }
+  if (!heading) for (const kept of rowsOf(next, Infinity)) body.append(kept);
+}
+
 /** @param {HTMLButtonElement} button */
 async function expand(button) {
   const file = button.closest(".file");
-  const path = encodeURIComponent(pathOf(file));
+  const heading = button.closest("tr");
   button.disabled = true;
-  const response = await fetch(`${file.closest("#patch").dataset.files}?path=${path}`).catch(Response.error);
-  if (!response.ok) {
-    button.textContent = "The file cannot be shown";
-    return;
-  }
-  /** @type {string[]} */
-  const received = await response.json();
-  const lines = "crlf" in file.dataset ? received.map((it) => it.replace(/\\u\{d\}$/, "")) : received;
+  const lines = await linesOf(file);
+  if (!lines) return file.querySelector("summary .expand").replaceChildren("The file cannot be shown");
   const table = file.querySelector("table");
-  const body = table.tBodies[0] ?? table.createTBody();
-  const firstChange = file.querySelector(".added, .removed");
-  const top = firstChange?.getBoundingClientRect().top;
-  let [old, next] = [1, 1];
-  /** @param {number} end */
-  const rowsUpTo = (end) => {
-    const rows = document.createDocumentFragment();
-    while (next < end && next <= lines.length) rows.append(keptRow(old++, next, lines[next++ - 1]));
-    return rows;
-  };
-  for (const row of [...body.rows]) {
-    const head = row.matches(".hunk") && row.textContent.match(/^@@ -\S+ \+(\d+)(,0)?/);
-    if (head) row.replaceWith(rowsUpTo(Number(head[1]) + (head[2] ? 1 : 0)));
-    if (row.matches(".kept, .removed")) old++;
-    if (row.matches(".kept, .added")) next++;
-  }
-  body.append(rowsUpTo(Infinity));
+  const anchor = heading?.nextElementSibling ?? file.querySelector(".added, .removed");
+  const top = anchor?.getBoundingClientRect().top;
+  fillGaps(table.tBodies[0] ?? table.createTBody(), lines, heading);
   file.open = true;
-  button.remove();
+  if (heading) button.disabled = false;
+  else button.remove();
   // The change stays where she was reading it.
-  if (top > 0) scrollBy(0, firstChange.getBoundingClientRect().top - top);
+  if (top > 0) scrollBy(0, anchor.getBoundingClientRect().top - top);
   file.dispatchEvent(new Event("expanded", { bubbles: true }));
 }
 

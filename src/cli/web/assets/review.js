@@ -1,7 +1,7 @@
 // Starts a reviewer's page, and tells her what is new. No script signs: it only asks the terminal.
 /* global listenWhileHidden */
 
-import { choice, setChoice, showBar } from "./bar.js";
+import { showBar } from "./bar.js";
 import { desk, liveState, say } from "./desk.js";
 import { element } from "./dom.js";
 import { onEdit, restoreDrafts } from "./drafts.js";
@@ -19,8 +19,7 @@ function announce() {
   if (state.revision && !hasSeenRevision) {
     hasSeenRevision = true;
     const link = Object.assign(element("a", "", "Read the revision"), { href: state.revision });
-    say("attention", "The author has replaced this version, so it cannot be approved. Your remarks follow you to the revision. ", link);
-    if (choice() === "approve") setChoice(null);
+    say("attention", "The author has replaced this version, so it takes no verdict. Your words follow you to the revision. ", link);
   }
   /** @type {{ id: string, title: string, heading: string, address?: string }[]} */
   const news = [

@@ -22,6 +22,7 @@ export function updateThreads(fresh) {
       continue;
     }
     old.classList.toggle("done", thread.classList.contains("done"));
+    if (thread.matches(".done")) old.tabIndex = 0;
     // Her unsigned reply stands beside this part, and keeps its focus.
     const signed = thread.querySelector(".signed");
     if (!old.querySelector(".signed").isEqualNode(signed)) old.querySelector(".signed").replaceWith(signed);

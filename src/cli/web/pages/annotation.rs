@@ -25,7 +25,9 @@ pub(super) enum Spot {
     /// Below the line with this index in the patch of its file.
     Line(usize),
     TopOfFile,
-    /// Above the patch, which lacks its file.
+    /// Below the lines of its file, which lack its own.
+    EndOfFile,
+    /// Below the patch, which lacks its file.
     Elsewhere,
 }
 
@@ -70,7 +72,7 @@ impl Placed<'_> {
         html! {
             div.finding.blocking[*is_blocking].earlier[earlier_version.is_some()].done[is_done]
                 id=(element_id(self.annotation, self.index)) data-thread=[thread.as_ref().map(|it| &it.id)]
-                data-finding=[open_finding] {
+                data-finding=[open_finding] tabindex=[is_done.then_some(0)] {
                 div.signed {
                     p {
                         b { (member) @if *is_blocking { " objects" } @else { " notes" } }

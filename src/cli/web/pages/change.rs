@@ -6,12 +6,12 @@ use git_quorum_panel::service::dashboard::change::{Change, Comparison};
 use git_quorum_panel::service::dashboard::progress::StepKind;
 use git_quorum_panel::service::dashboard::transcript::Kind;
 use git_quorum_repository::wording::duration;
-use git_quorum_team::Result;
 use git_quorum_team::evidence::facts::DecisionFact;
-use git_quorum_team::hints;
+use git_quorum_team::{Result, Session, hints};
 use maud::{Html, html};
 
 use super::controls::{bypasses, change_bar, live_state};
+use super::design::beside_change;
 use super::findings::findings;
 use super::latest_words::latest_words;
 use super::material::{authors_words, cautions, commits};
@@ -35,6 +35,7 @@ pub(crate) fn change(
         .desk
         .map(|it| reader.waiting(&it.member))
         .transpose()?;
+    let session = reader.session();
     let view = &change.progress.view;
     let (tone, words) = label(view);
     let main = html! {
@@ -58,17 +59,18 @@ pub(crate) fn change(
         @if let Some(sentence) = &change.needs_no_review { (notice(sentence)) }
         @if let (Some(desk), Some(waiting)) = (place.desk, &waiting) {
             (bypasses(waiting))
-            (live_state(waiting, Some(view), place, desk))
+            (live_state(session, waiting, Some(&change), place, desk))
         }
         @if view.subject.ref_name().is_some() && view.to.is_none() { (notice("This change DELETES its ref.")) }
         (cautions(&change))
+        (beside_change(&change.decisions))
         // A reviewer has come for the code, so that begins on the first screen.
         @if place.desk.is_some() && change.patch.is_some() {
             div.lead { (authors_words(&change)) (latest_words(&change)) }
             (content(&change, place))
-            (discussion(&change, &html! {}, place))
+            (discussion(session, &change, &html! {}, place))
         } @else {
-            (discussion(&change, &authors_words(&change), place))
+            (discussion(session, &change, &authors_words(&change), place))
             (content(&change, place))
         }
     };
@@ -78,13 +80,13 @@ pub(crate) fn change(
     if let Some(desk) = place.desk
         && view.subject.ref_name().is_some()
     {
-        document.controls = Some(change_bar(&change, desk, place));
+        document.controls = Some(change_bar(session, &change, desk, place));
     }
     Ok(document)
 }
 
 /// Shows all but the patch. `description` is empty if it stands elsewhere.
-fn discussion(change: &Change, description: &Html, place: &Place<'_>) -> Html {
+fn discussion(session: &Session, change: &Change, description: &Html, place: &Place<'_>) -> Html {
     html! {
         div #discussion.columns {
             div {
@@ -95,13 +97,13 @@ fn discussion(change: &Change, description: &Html, place: &Place<'_>) -> Html {
                 (findings("Findings", &change.tracked, place))
                 (remarks(change, place))
             }
-            aside { (stack(change, place)) (steps(change, place)) (relatives(change, place)) }
+            aside { (stack(session, change, place)) (steps(change, place)) (relatives(change, place)) }
         }
     }
 }
 
 /// Lists the levels of the change's stack, from the top down.
-fn stack(change: &Change, place: &Place<'_>) -> Html {
+fn stack(session: &Session, change: &Change, place: &Place<'_>) -> Html {
     html! {
         @if !change.levels.is_empty() {
             section #stack {
@@ -109,7 +111,7 @@ fn stack(change: &Change, place: &Place<'_>) -> Html {
                 ol.roster {
                     @for level in change.levels.iter().rev() {
                         @let (tone, words) = label(level);
-                        @let draft = place.desk.and_then(|it| it.draft(level.change_id));
+                        @let draft = place.desk.and_then(|it| it.draft(session, level.change_id));
                         li {
                             (tone.icon())
                             @if level.change_id == change.progress.view.change_id {

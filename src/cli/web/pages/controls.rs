@@ -1,9 +1,10 @@
 //! What a reviewer's pages have beyond those of the dashboard. `review.js` brings it to life.
 
+use git_quorum_core::ledger::limits::TEXT_BYTES;
 use git_quorum_panel::service::dashboard::change::Change;
 use git_quorum_panel::service::dashboard::waiting::Waiting;
-use git_quorum_team::Bypass;
-use git_quorum_team::changes::standing::proposal::ProposalView;
+use git_quorum_team::changes::discussion::remark_list::MOST_REMARKS;
+use git_quorum_team::{Bypass, Session};
 use maud::{Html, html};
 use serde_json::json;
 
@@ -34,12 +35,28 @@ const KEYS: [(&str, &str); 16] = [
 ];
 
 /// The bar of a change's page. It is outside of what updates replace, so it keeps its version.
-pub(crate) fn change_bar(change: &Change, desk: &Desk, place: &Place<'_>) -> Html {
+pub(crate) fn change_bar(
+    session: &Session,
+    change: &Change,
+    desk: &Desk,
+    place: &Place<'_>,
+) -> Html {
+    let view = &change.progress.view;
+    let mut lineage = change.lineage.clone();
+    let edits = desk
+        .draft(session, view.change_id)
+        .into_iter()
+        .flat_map(|draft| draft.edits);
+    lineage.extend(edits.map(|edit| edit.change));
+    lineage.sort_unstable();
+    lineage.dedup();
     let start = json!({
-        "change": change.progress.view.change_id,
-        "version": change.progress.view.id,
-        "lineage": change.lineage,
-        "edits": desk.edits_for(&change.lineage),
+        "change": view.change_id,
+        "version": view.id,
+        "edits": desk.edits_for(&lineage),
+        "lineage": lineage,
+        "decisions": Vec::from_iter(change.decisions.iter().map(|decision| decision.id)),
+        "limits": {"bytes": TEXT_BYTES, "remarks": MOST_REMARKS},
         "read": desk.read_files(),
     });
     let fields = html! {
@@ -66,6 +83,7 @@ fn bar(start: &serde_json::Value, fields: &Html, desk: &Desk, place: &Place<'_>)
         footer #desk data-start=(start) data-address=(place.links.desk()) data-stays[desk.stays_open]
             data-owner={ (place.links.key()) "/" (desk.member) } {
             div #outcome role="status" hidden {}
+            p #refusal.refusal role="alert" hidden {}
             div.bar {
                 span #progress {}
                 (fields)
@@ -85,8 +103,9 @@ fn bar(start: &serde_json::Value, fields: &Html, desk: &Desk, place: &Place<'_>)
 
 /// What the script must know after each update. `shown` is the change of the page.
 pub(crate) fn live_state(
+    session: &Session,
     waiting: &Waiting,
-    shown: Option<&ProposalView>,
+    shown: Option<&Change>,
     place: &Place<'_>,
     desk: &Desk,
 ) -> Html {
@@ -94,11 +113,12 @@ pub(crate) fn live_state(
         let id = it.view.change_id;
         json!({"id": id, "title": it.view.title, "address": place.links.change(id)})
     }));
-    let revision = shown.and_then(|it| it.status.replaced_by);
+    let revision = shown.and_then(|change| change.progress.view.status.replaced_by);
     let state = json!({
         "waiting": changes,
         "bypasses": Vec::from_iter(waiting.bypasses.iter().map(Bypass::sentence)),
-        "finished": desk.finished_drafts(),
+        "finished": desk.finished_drafts(session),
+        "takes_verdict": shown.is_some_and(|change| change.takes_verdict),
         "revision": revision.map(|id| place.links.change(id)),
     });
     html! { div #state hidden data-state=(state) {} }

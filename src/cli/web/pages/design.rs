@@ -50,6 +50,21 @@ pub(super) fn design_section(reader: &Reader, place: &Place<'_>) -> Html {
     }
 }
 
+/// Shows the decisions that a reviewer judges together with a change.
+pub(super) fn beside_change(decisions: &[DesignDecisionView]) -> Html {
+    html! {
+        @for decision in decisions {
+            div.finding.decision id={ "design-" (decision.id.short()) } {
+                p {
+                    b { "Design decision on " (decision.topic) }
+                    ". Approve and Close also judge it, and a rejection leaves it open."
+                }
+                (prose(&decision.text))
+            }
+        }
+    }
+}
+
 fn row(decision: &DesignDecisionView, place: &Place<'_>, is_in_full: bool) -> Html {
     let tone = match decision.state {
         DesignState::InForce => Tone::Good,

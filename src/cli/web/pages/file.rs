@@ -9,11 +9,14 @@ use git_quorum_repository::repo::objects::patch::{
     FileStat, LineKind, NumberedFile, NumberedLine, visible,
 };
 use git_quorum_repository::wording::counted;
+use git_quorum_team::changes::hazards::binaries::has_binary_name;
 use maud::{Html, html};
 
 use super::annotation::{Placed, Spot};
 use super::changed_words::changed_words;
-use super::white_space::{respaced_lines, strip_uniform_crlf};
+use super::white_space::{
+    change_of_line_endings, in_respaced_hunks, is_heading, respaced_lines, strip_uniform_crlf,
+};
 use crate::cli::texts::patch::file_facts;
 use crate::cli::web::frame::Place;
 use crate::cli::web::parts::line;
@@ -37,7 +40,11 @@ impl<'a> ShownFile<'a> {
                 annotations.push(Placed {
                     annotation,
                     index,
-                    spot: position.map_or(Spot::TopOfFile, Spot::Line),
+                    spot: match (position, annotation.remark.place.lines) {
+                        (Some(position), _) => Spot::Line(position),
+                        (None, Some(_)) => Spot::EndOfFile,
+                        (None, None) => Spot::TopOfFile,
+                    },
                 });
             }
         }
@@ -52,8 +59,14 @@ impl<'a> ShownFile<'a> {
     /// Only its kind folds a file, so that no saved state can hide a line.
     pub(super) fn render(&self, index: usize, change: &Change, place: &Place<'_>) -> Html {
         let stat = &self.patch.stat;
-        let has_other_lines = stat.old_mode.is_some() && stat.new_mode.is_some() && !stat.is_binary;
+        let has_other_lines = stat.old_mode.is_some() && stat.new_mode.is_some() && !stat.is_binary
+            // A file that is only renamed has no patch that would call it binary.
+            && !has_binary_name(stat.path.as_bytes());
         let remarks = self.annotations.len();
+        let annotations_at = |spot| {
+            let there = self.annotations.iter().filter(|placed| placed.spot == spot);
+            html! { @for placed in there { (placed.render(place)) } }
+        };
         html! {
             // An attribute would change a carriage return in a path, unless JSON has escaped it.
             details.card.file id={ "file-" (index) } open[self.fold.is_none() || remarks > 0]
@@ -67,6 +80,7 @@ impl<'a> ShownFile<'a> {
                         None => {},
                     }
                     @if self.has_crlf { span.fact { "· lines end with CRLF" } }
+                    @if let Some(words) = change_of_line_endings(&self.patch.lines) { span.fact { "· " (words) } }
                     span.meta {
                         @if remarks > 0 { span { (counted(remarks, "remark")) } }
                         @if has_other_lines { button.expand type="button" { "Whole file" } }
@@ -76,11 +90,10 @@ impl<'a> ShownFile<'a> {
                         }
                     }
                 }
-                @for placed in self.annotations.iter().filter(|it| it.spot == Spot::TopOfFile) {
-                    (placed.render(place))
-                }
+                (annotations_at(Spot::TopOfFile))
                 (pictures(stat, change, place))
                 (table(&self.patch, &self.annotations, place))
+                (annotations_at(Spot::EndOfFile))
             }
         }
     }
@@ -119,7 +132,8 @@ fn pictures(stat: &FileStat, change: &Change, place: &Place<'_>) -> Html {
 /// Names what a reader has marked as read. A file that a revision changes loses its mark.
 fn digest(file: &NumberedFile) -> String {
     let mut text = format!("{} {}", file.stat.label, file_facts(&file.stat));
-    for line in &file.lines {
+    // The heading of a hunk also changes if another change has only moved its lines.
+    for line in file.lines.iter().filter(|line| !is_heading(line)) {
         text.extend(["\n", sign(line.kind), &line.text]);
     }
     Digest::of(text.as_bytes()).to_string()
@@ -128,10 +142,11 @@ fn digest(file: &NumberedFile) -> String {
 pub(super) fn table(file: &NumberedFile, annotations: &[Placed<'_>], place: &Place<'_>) -> Html {
     let marks = changed_words(&file.lines);
     let respaced = respaced_lines(&file.lines);
+    let idle = in_respaced_hunks(&file.lines, &respaced);
     html! {
         table.diff {
             @for (position, line) in file.lines.iter().enumerate() {
-                (row(line, marks.get(&position).map_or(&[], Vec::as_slice), respaced.contains(&position)))
+                (row(line, marks.get(&position).map_or(&[], Vec::as_slice), respaced.contains(&position), idle.contains(&position)))
                 @for placed in annotations.iter().filter(|it| it.spot == Spot::Line(position)) {
                     tr.said { td colspan="3" { (placed.render(place)) } }
                 }
@@ -149,18 +164,26 @@ fn sign(kind: LineKind) -> &'static str {
     }
 }
 
-fn row(line: &NumberedLine, marks: &[Range<usize>], is_respaced: bool) -> Html {
+fn row(line: &NumberedLine, marks: &[Range<usize>], is_respaced: bool, is_idle: bool) -> Html {
     let (class, old) = match line.kind {
         LineKind::Remark => ("hunk", None),
         LineKind::Kept { old, .. } => ("kept", Some(old)),
         LineKind::Removed { old } => ("removed", Some(old)),
         LineKind::Added { .. } => ("added", None),
     };
+    let follows_gap = is_heading(line)
+        && ![" +0,", " +1,", " +1 "]
+            .iter()
+            .any(|start| line.text.contains(start));
     let text = visible(&line.text);
     let mut end = 0;
     html! {
-        tr.(class).respaced[is_respaced] {
-            @for number in [old, line.kind.new_number()] { th { @if let Some(number) = number { (number) } } }
+        tr.(class).respaced[is_respaced].idle[is_idle] {
+            th {
+                @if let Some(number) = old { (number) }
+                @if follows_gap { button.expand type="button" aria-label="More lines" title="More lines" {} }
+            }
+            th { @if let Some(number) = line.kind.new_number() { (number) } }
             td {
                 span.sign { (sign(line.kind)) }
                 @for mark in marks {

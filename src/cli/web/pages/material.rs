@@ -12,11 +12,18 @@ use crate::cli::texts::question;
 use crate::cli::web::frame::Place;
 use crate::cli::web::markdown::markdown;
 use crate::cli::web::parts::{Tone, line, prose};
+use crate::cli::web::pictures::picture_type;
 
 /// Shows each warning and each computed fact, in the words of `show`.
 pub(crate) fn cautions(change: &Change) -> Html {
+    let mut files = change
+        .patch
+        .as_ref()
+        .map_or(Vec::new(), |patch| patch.stat.clone());
+    // The page shows these as pictures.
+    files.retain(|file| !file.is_binary || picture_type(&file.path).is_none());
     html! {
-        @for caution in all_cautions(&change.view, change.patch.as_ref()) {
+        @for caution in all_cautions(&change.view, &files) {
             @let tone = Tone::from(caution.role);
             div.notice.(tone.class()) {
                 (tone.icon())

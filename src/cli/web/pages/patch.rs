@@ -92,7 +92,7 @@ fn fresh_threads(change: &Change, place: &Place<'_>) -> Html {
 fn place_of(placed: &Placed<'_>, file: &NumberedFile) -> serde_json::Value {
     let line = match placed.spot {
         Spot::Line(index) => file.lines.get(index),
-        Spot::TopOfFile | Spot::Elsewhere => None,
+        Spot::TopOfFile | Spot::EndOfFile | Spot::Elsewhere => None,
     };
     let number = line.and_then(|it| match it.kind {
         LineKind::Removed { old } => Some(old),
@@ -114,11 +114,13 @@ fn files(change: &Change, patch: &PatchView, place: &Place<'_>) -> Html {
         header.toolbar {
             h2 { "Patch" span.count { (counted(files.len(), "file")) " " (size(added, removed)) } }
             span #hidden.fact {}
+            @if files.len() > 1 {
+                label.option { input #filter type="search" autocomplete="off" placeholder="Filter files" aria-label="Filter files"; }
+            }
             label.option { input #side-by-side type="checkbox"; " Side by side" }
             label.option { input #hide-space type="checkbox" autocomplete="off"; " Hide white space" }
             (comparisons(change, patch, place))
         }
-        div #elsewhere { @for placed in threads_elsewhere(change, &files) { (placed.render(place)) } }
         @if files.is_empty() {
             p.card.empty {
                 @match patch.since {
@@ -135,6 +137,7 @@ fn files(change: &Change, patch: &PatchView, place: &Place<'_>) -> Html {
                 }
             }
         }
+        div #elsewhere { @for placed in threads_elsewhere(change, &files) { (placed.render(place)) } }
     }
 }
 

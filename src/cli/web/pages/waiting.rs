@@ -14,6 +14,7 @@ use super::needs::Card;
 use super::status::{STEPS, label, steps};
 use crate::cli::texts;
 use crate::cli::web::desk::Desk;
+use crate::cli::web::draft::Draft;
 use crate::cli::web::frame::{Document, Place};
 use crate::cli::web::parts::{Tone, ago, author, line};
 
@@ -27,7 +28,7 @@ pub(crate) fn waiting(reader: &Reader, place: &Place<'_>, desk: &Desk) -> Result
         (bypasses(&waiting))
         @if !waiting.changes.is_empty() {
             section #waiting {
-                ul.card.rows { @for change in &waiting.changes { (row(change, &waiting, place, desk)) } }
+                ul.card.rows { @for change in &waiting.changes { (row(change, desk.draft(reader.session(), change.view.change_id), &waiting, place)) } }
             }
         }
         @if !waiting.tasks.is_empty() {
@@ -53,7 +54,7 @@ pub(crate) fn waiting(reader: &Reader, place: &Place<'_>, desk: &Desk) -> Result
             }
         }
         p.more { a href=(place.links.board()) { "All open and landed changes" } }
-        (live_state(&waiting, None, place, desk))
+        (live_state(reader.session(), &waiting, None, place, desk))
     };
     Ok(Document {
         needs: waiting.count(),
@@ -116,7 +117,7 @@ fn state_and_author(
     }
 }
 
-fn row(change: &Progress, waiting: &Waiting, place: &Place<'_>, desk: &Desk) -> Html {
+fn row(change: &Progress, draft: Option<Draft>, waiting: &Waiting, place: &Place<'_>) -> Html {
     let view = &change.view;
     html! {
         li.row id={ "open-" (view.change_id.short()) } {
@@ -126,7 +127,7 @@ fn row(change: &Progress, waiting: &Waiting, place: &Place<'_>, desk: &Desk) -> 
                     (state_and_author(view, label(view), change.branch.as_deref()))
                     @if let Some(time) = change.proposed { (ago(time, place.now)) }
                     @if let Some(stack) = &view.status.stack { span { "built on " code { (stack.waits_for.short()) } } }
-                    @if let Some(draft) = desk.draft(view.change_id) { span.state.attention { (draft.in_short()) } }
+                    @if let Some(draft) = draft { span.state.attention { (draft.in_short()) } }
                 }
             }
             (steps(&change.steps, STEPS))

@@ -35,6 +35,45 @@ pub(super) fn respaced_lines(lines: &[NumberedLine]) -> BTreeSet<usize> {
     respaced
 }
 
+pub(super) fn is_heading(line: &NumberedLine) -> bool {
+    line.kind == LineKind::Remark && line.text.starts_with("@@")
+}
+
+/// Returns the indexes of all lines in those hunks that change only `respaced` lines.
+pub(super) fn in_respaced_hunks(
+    lines: &[NumberedLine],
+    respaced: &BTreeSet<usize>,
+) -> BTreeSet<usize> {
+    let indexed = Vec::from_iter(lines.iter().enumerate());
+    let hunks = indexed.chunk_by(|_, next| !is_heading(next.1));
+    let idle = hunks.filter(|hunk| {
+        hunk.iter().all(|(index, line)| {
+            is_heading(line)
+                || matches!(line.kind, LineKind::Kept { .. })
+                || respaced.contains(index)
+        })
+    });
+    idle.flatten().map(|(index, _)| *index).collect()
+}
+
+/// Returns `None` unless all removed lines have one ending, and all added lines the other.
+pub(super) fn change_of_line_endings(lines: &[NumberedLine]) -> Option<&'static str> {
+    let mut old = BTreeSet::new();
+    let mut new = BTreeSet::new();
+    for Block { removed, added } in blocks(lines) {
+        old.extend(removed.iter().map(|(_, line)| line.text.ends_with('\r')));
+        new.extend(added.iter().map(|(_, line)| line.text.ends_with('\r')));
+    }
+    match (
+        Vec::from_iter(old).as_slice(),
+        Vec::from_iter(new).as_slice(),
+    ) {
+        ([false], [true]) => Some("line endings change from LF to CRLF"),
+        ([true], [false]) => Some("line endings change from CRLF to LF"),
+        _ => None,
+    }
+}
+
 /// Other invisible characters stay, because they can disguise code. So does a carriage return inside
 /// of a line, which ends a comment in some languages.
 fn squeezed(lines: &[(usize, &NumberedLine)]) -> Vec<String> {

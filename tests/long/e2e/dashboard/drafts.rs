@@ -22,6 +22,8 @@ struct Story {
     reviewer: Seat,
     /// Each version has one more line at the top of its file.
     versions: Vec<String>,
+    /// How many of them came before the last withdrawal.
+    withdrawn: usize,
     terminal: Option<Terminal>,
     site: Dashboard,
     browser: Tab,
@@ -46,14 +48,12 @@ impl Story {
         soon(|| TcpStream::connect(&self.site.host).is_err(), String::new);
     }
 
-    /// Opens the latest version. If the command was killed, the other tab keeps a dead address.
+    /// Opens the latest version. Starts the command again if it was killed.
     fn reload(&mut self, tab: usize) {
         if self.terminal.is_none() {
-            let (_, port) = self.site.host.split_once(':').unwrap();
-            let command = format!("git quorum review --wait --port {port}");
             self.site = self
                 .terminal
-                .insert(Terminal::start(&self.reviewer, &command))
+                .insert(Terminal::start(&self.reviewer, "git quorum review --wait"))
                 .page();
         }
         let page = format!("{}/change/{}", self.site.ledger(), self.latest());
@@ -67,6 +67,26 @@ impl Story {
         let revision = self.author.ok(&["propose", "--replaces", self.latest()]);
         self.versions.push(id(&revision));
         self.reviewer.sync();
+    }
+
+    /// The author starts again, so that the words of earlier versions are a part of the summary.
+    fn withdraw_and_propose(&mut self) {
+        self.author.ok(&["withdraw", self.latest()]);
+        self.author.commit("file", &content(self.versions.len()));
+        let again = self.author.ok(&["propose", "-m", "file", "--revive"]);
+        self.withdrawn = self.versions.len();
+        self.versions.push(id(&again));
+        self.reviewer.sync();
+    }
+
+    fn leave_and_come_back(&mut self, tab: usize) {
+        self.reload(tab);
+        let page = self.browser.eval("location.href");
+        self.browser.open(&self.site.url(&self.site.home));
+        self.browser.eval("history.back()");
+        self.browser.until(&format!(
+            "location.href == {page} && document.readyState == 'complete'"
+        ));
     }
 
     fn remark(&mut self, tab: usize, line: usize, words: String) {
@@ -94,7 +114,8 @@ impl Story {
         self.expected.remove(words.as_str().unwrap_or_default());
     }
 
-    fn sign(&mut self) {
+    /// Returns what the terminal has listed.
+    fn sign(&mut self) -> String {
         self.reload(0);
         self.remark(0, 0, "The last one.".to_owned());
         let words = json!(Vec::from_iter(self.expected.keys()));
@@ -103,11 +124,12 @@ impl Story {
         ));
         self.browser.keys("os");
         let terminal = self.terminal.as_mut().unwrap();
-        terminal.until(QUESTION);
+        let listed = terminal.until(QUESTION);
         terminal.type_line("y");
         self.browser
             .until("outcome.textContent.includes('Signed 1 review')");
         assert_eq!(drafts(&mut self.browser), json!([]));
+        listed
     }
 }
 
@@ -120,6 +142,7 @@ fn play(seed: u8) {
         terminal: Some(terminal),
         browser: Tab::new(),
         shown: [0, 0],
+        withdrawn: 0,
         expected: BTreeMap::new(),
         author,
         reviewer,
@@ -133,16 +156,31 @@ fn play(seed: u8) {
         let random = usize::from_str_radix(&digest.short(), 16).unwrap();
         let tab = random % 2;
         story.browser.turn_to(tab);
-        match random / 2 % 10 {
+        match random / 2 % 14 {
             0 | 1 => story.reload(tab),
             2 => story.kill(),
             3 => story.revise(),
             4 => story.delete_first(),
-            _ => story.remark(tab, random / 20 % LINES, format!("Remark {step}.")),
+            5 => story.withdraw_and_propose(),
+            6 => story.leave_and_come_back(tab),
+            7 => story.browser.keys("a"),
+            _ => story.remark(tab, random / 28 % LINES, format!("Remark {step}.")),
         }
     }
     story.browser.turn_to(0);
-    story.sign();
+    let listed = story.sign();
+    assert!(!listed.contains("Approve "), "seed {seed}: {listed}");
+    let withdrawn = &story.versions[..story.withdrawn];
+    let is_orphan =
+        |_: &String, place: &mut Value| withdrawn.iter().any(|version| place[0] == *version);
+    for (words, place) in story.expected.extract_if(.., is_orphan) {
+        let paragraph = format!("About file:{}: {words}", place[1]);
+        assert_eq!(
+            listed.matches(&paragraph).count(),
+            1,
+            "seed {seed}: {listed}"
+        );
+    }
 
     story.author.sync();
     let shown = story.author.ok(&["show", story.latest()]);

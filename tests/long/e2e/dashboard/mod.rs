@@ -3,11 +3,14 @@
 mod browser;
 mod drafts;
 mod files;
+mod filter;
 mod her_key;
 mod her_ledger;
 mod her_passphrase;
 mod lists;
 mod models;
+mod pending_review;
+mod reading;
 pub mod review;
 mod service;
 mod tab;
@@ -98,11 +101,11 @@ fn findings_stand_at_their_lines_and_what_members_write_stays_text() {
     let (_, patch) = page.split_once("id=\"patch\"").unwrap();
     let patch = text(patch);
     let order = [
-        "at line 9: Below",
         "1 + one",
         "2 + ",
         "\\u{202e} bob objects : Wrong",
         "3 + three",
+        "at line 9: Below",
     ];
     let positions = order.map(|words| patch.find(words).expect(&patch));
     assert!(positions.is_sorted(), "{patch}");

@@ -138,7 +138,7 @@ fn no_approval_moves_to_a_revision_that_arrives_while_the_terminal_asks() {
     terminal.type_line("y");
     assert!(response(asking).contains("\"signed\":[]"));
     let again = response(send(&site, "sign", "", &json!(null)));
-    assert!(again.contains("no approval moves to a revision"), "{again}");
+    assert!(again.contains("the change was replaced"), "{again}");
     for change in [first, second] {
         assert!(signed_by_bob(&alice, &change).is_empty());
     }

@@ -57,7 +57,7 @@ impl OneClone {
     /// Adds a worktree with a new branch, as an agent's tool would.
     fn agent(&self, branch: &str) -> Seat {
         self.her.works(&format!(
-            "git fetch -q && git worktree add -q --no-track -b {branch} ../{branch} origin/main"
+            "(git fetch -q || git fetch -q) && git worktree add -q --no-track -b {branch} ../{branch} origin/main"
         ));
         self.her.at(self.her.world.path(branch))
     }

@@ -79,9 +79,9 @@ fn a_change_of_the_docs_lands_without_her_and_no_report_calls_it_approved() {
     // Her later approval clears the list, and does not make the change look reviewed.
     team.ann(&["approve", &change]);
     assert_eq!(team.ann(&["next"])["unread"], Value::Null);
-    let reports = team.her.works(
-        "git quorum why docs/b.md && git quorum verify --backed; git quorum audit",
-    );
+    let reports = team
+        .her
+        .works("git quorum why docs/b.md && git quorum verify --backed; git quorum audit");
     for words in [
         "(trusted paths, so no person was needed)",
         "the required members approved 2 of 3 changes",

@@ -1,5 +1,6 @@
 //! An outsider's request on a server that has no API.
 
+use testutils::fixtures::confinement::by_default;
 use testutils::fixtures::team::{app, soon};
 use testutils::world::id;
 
@@ -9,6 +10,7 @@ use super::Laptop;
 fn the_code_of_an_outsider_runs_only_after_her_approval() {
     let laptop = Laptop::new(app(), "unused");
     let her = &laptop.0;
+    by_default(&her.world);
     laptop.new_team("");
     laptop.await_file("AGENTS.md");
     her.no(3, "NOT_FOUND", &["propose", "--request", "7"]);
@@ -24,7 +26,7 @@ fn the_code_of_an_outsider_runs_only_after_her_approval() {
     let own = id(&agent.ok(&["propose"]));
 
     let shown = |change: &str| her.works(&format!("git quorum show {change}"));
-    let has_failed = |change: &str| shown(change).contains("test ! -e broken");
+    let has_failed = |change: &str| shown(change).contains("tests failed");
     // The box tests the older change first, if it may.
     soon(|| has_failed(&own), || shown(&own));
     assert!(!has_failed(&outside), "{}", shown(&outside));

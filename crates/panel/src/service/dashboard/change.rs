@@ -14,9 +14,11 @@ use git_quorum_team::changes::reading::shown_commits::{LastRead, last_read};
 use git_quorum_team::changes::reading::unchanged_levels::levels_of_stack;
 use git_quorum_team::changes::reading::{change_view, since};
 use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
+use git_quorum_team::changes::reviewing::pending_review::{decisions_beside, takes_verdict};
 use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::changes::versions::replacements::replaced_changes;
 use git_quorum_team::evidence::facts::{ProposalFacts, proposal_facts};
+use git_quorum_team::questions::design_list::DesignDecisionView;
 use git_quorum_team::{Error, Result};
 
 use super::Reader;
@@ -45,6 +47,10 @@ pub struct Change {
     pub folded: BTreeMap<String, Fold>,
     /// The first versions of this change and of those that it replaces.
     pub lineage: Vec<EntryId>,
+    /// Whether the reviewer's verdict can still matter.
+    pub takes_verdict: bool,
+    /// The design decisions that she judges together with it.
+    pub decisions: Vec<DesignDecisionView>,
     /// Whether the reviewer can close it.
     pub may_close: bool,
     /// Says that it has landed, is rejected, or has its approvals.
@@ -138,6 +144,13 @@ impl Reader {
                 None => BTreeMap::new(),
             },
             lineage,
+            takes_verdict: match member {
+                Some(member) => takes_verdict(session, &proposal, member)?,
+                None => false,
+            },
+            decisions: member.map_or(Vec::new(), |member| {
+                decisions_beside(session, &proposal, member)
+            }),
             may_close: member.is_some_and(|it| may_close(tally, proposal.id, it)),
             view,
             patch,

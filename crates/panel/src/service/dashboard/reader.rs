@@ -34,6 +34,10 @@ impl Reader {
         })
     }
 
+    pub fn session(&self) -> &Session {
+        &self.session
+    }
+
     pub(super) fn is_reviewing(&self, view: &ProposalView, reviewer: &MemberName) -> bool {
         let mut jobs = self.health.iter().flat_map(|health| health.jobs_on(view));
         jobs.any(|job| job.check.is_none() && job.member == *reviewer)

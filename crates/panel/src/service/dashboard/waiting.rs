@@ -8,6 +8,7 @@ use git_quorum_team::changes::agenda::next::Agenda;
 use git_quorum_team::changes::agenda::task::{Task, TaskKind};
 use git_quorum_team::changes::attention::{Need, NeedKind, needs_in_ledger};
 use git_quorum_team::changes::discussion::spot_checks::{Drawn, unread_trusted_changes};
+use git_quorum_team::changes::reviewing::pending_review::{decisions_beside, takes_verdict};
 use git_quorum_team::changes::standing::lists::held_up_changes;
 use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::{Bypass, Result};
@@ -68,10 +69,13 @@ impl Reader {
         tasks.extend(agenda.tasks.shown);
         let mut in_page = Vec::new();
         for task in tasks {
-            if !unlisted
-                .get(&task.change_id)
-                .is_some_and(|it| is_done_in_page(&task, it, member))
-            {
+            let is_in_page = match unlisted.get(&task.change_id) {
+                Some(view) => {
+                    is_done_in_page(&task, view, member) && takes_verdict(session, view, member)?
+                }
+                None => false,
+            };
+            if !is_in_page {
                 waiting.tasks.push(task);
                 continue;
             }
@@ -83,6 +87,15 @@ impl Reader {
         // A change gets one row, however many tasks it has.
         for view in in_page.iter().filter_map(|it| unlisted.remove(it)) {
             waiting.changes.push(self.progress(view)?);
+        }
+        // Her verdict on a change also judges its author's design decisions.
+        if !waiting.tasks.is_empty() {
+            for change in &waiting.changes {
+                for decision in decisions_beside(session, &change.view, member) {
+                    waiting.tasks.retain(|task| task.change_id != decision.id);
+                    unlisted.remove(&decision.id);
+                }
+            }
         }
         waiting.others.extend(unlisted.into_values());
         waiting

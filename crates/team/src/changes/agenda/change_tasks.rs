@@ -15,6 +15,7 @@ use crate::approver::is_approver;
 use crate::change_step::ChangeStep;
 use crate::changes::checks::disputes::disputes;
 use crate::changes::discussion::finding_state::standing_findings;
+use crate::changes::discussion::thread_reply::ThreadReply;
 use crate::changes::planning::needed_rebase::needed_rebase;
 use crate::changes::planning::proposal_step::{step_to_unblock, task_step};
 use crate::changes::reading::cited_lines::findings_at_lines;
@@ -66,7 +67,8 @@ pub(super) fn comment_tasks(
 ) -> Vec<Task> {
     let mut tasks = Vec::new();
     for comment in comments_for(session, proposal, member) {
-        let reason = format!("{}: {}", comment.entry.member, comment.start);
+        let words = ThreadReply::parse(&comment.start).map_or(comment.start, |reply| reply.words);
+        let reason = format!("{}: {words}", comment.entry.member);
         let step = ChangeStep::Other(hints::show(
             comment.earlier_version.unwrap_or(proposal.change_id),
         ));

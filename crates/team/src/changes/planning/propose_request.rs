@@ -35,8 +35,10 @@ pub struct Propose {
     pub squashes: bool,
     /// Whether to upload commits that add a credential of a known format.
     pub allows_credentials: bool,
-    /// Whether the proposer approves with an override. Its reason is the description, or the title.
+    /// Whether the proposer approves with an override.
     pub overrides: bool,
+    /// The reason for that override. `None` means the description, or the title.
+    pub reason: Option<String>,
     /// Whether to propose a link that leaves the repository, or a submodule that other clones cannot
     /// fetch. A panel then leaves the change to the owner. Only a clone of `start` refuses these.
     pub asks_owner: bool,
@@ -52,6 +54,11 @@ pub struct Propose {
 }
 
 impl Propose {
+    /// Returns the reason for an override. `None` means the title.
+    pub fn reason_of_override(&self) -> Option<&str> {
+        self.reason.as_deref().or(self.text.as_deref())
+    }
+
     /// Returns a request that proposes a commit for its protected branch, and approves it. `commit`
     /// is any revision that Git understands.
     ///
@@ -77,6 +84,7 @@ impl Propose {
             squashes: false,
             allows_credentials: false,
             overrides: false,
+            reason: None,
             asks_owner: false,
             revives: false,
             joins_queue: false,

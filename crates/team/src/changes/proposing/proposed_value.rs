@@ -850,8 +850,8 @@ pub(super) fn withdraw_once(writer: &mut Writer, ids: &[EntryId]) -> Result<()> 
 /// Adds the proposer's own approval or override, as far as it wants one.
 pub(super) fn approve_own(writer: &mut Writer, id: EntryId, intent: &Intent) -> Result<()> {
     if intent.overrides {
-        let description = intent.description.as_ref();
-        let reason = description.filter(|it| !it.trim().is_empty());
+        let given = intent.reason.as_ref().or(intent.description.as_ref());
+        let reason = given.filter(|it| !it.trim().is_empty());
         override_own(writer, id, reason.unwrap_or(&intent.title))
     } else if intent.approve {
         approve(writer, id)

@@ -43,6 +43,7 @@ impl Replaced {
             because: self.change.because.clone(),
             approve: false,
             overrides: false,
+            reason: None,
             withdraws: withdraws.then_some(self.id),
             revises: BTreeSet::from([session.change_id(self.id)]),
             revives: false,

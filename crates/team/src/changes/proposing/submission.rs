@@ -527,6 +527,7 @@ fn intent_of(
         because,
         approve: request.approve,
         overrides: request.overrides,
+        reason: request.reason.clone(),
         withdraws: old.as_ref().and_then(|old| old.withdraws),
         description: request.text.clone().or(old.and_then(|it| it.description)),
     })

@@ -9,6 +9,7 @@ pub mod last_word;
 pub mod need_of_review;
 pub(crate) mod only_approver;
 pub mod overruling;
+pub mod pending_review;
 pub(crate) mod rejection;
 pub mod remark_check;
 pub mod response;

@@ -5,7 +5,7 @@ use std::iter::once;
 
 use git_quorum_core::charter::MemberName;
 use git_quorum_core::consensus::Tally;
-use git_quorum_core::id::EntryId;
+use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::{Comment, Entry, Verdict};
 
 use super::replacements::replaced_unchanged;
@@ -132,7 +132,9 @@ fn is_retracted(tally: &Tally, id: EntryId, call: &Entry) -> bool {
 
 /// Returns the branch that the author of a change has named first.
 pub fn claimed_branch(tally: &Tally, id: EntryId) -> Option<String> {
-    Some(claim_of(tally, id)?.branch?.to_owned())
+    let branch = claim_of(tally, id)?.branch?;
+    // A proposal of `HEAD~2` names its commit, which tells a reader nothing.
+    branch.parse::<Oid>().is_err().then(|| branch.to_owned())
 }
 
 /// Returns where the author of a change has first said that it comes from.

@@ -88,6 +88,9 @@ pub(crate) struct Intent {
     pub because: Vec<EntryId>,
     pub approve: bool,
     pub overrides: bool,
+    /// Why she overrides, if neither the description nor the title says that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
     /// The proposal that the entry of the new one withdraws.
     pub withdraws: Option<EntryId>,
     /// The earlier changes of the member that the new one goes on with.

@@ -38,7 +38,7 @@ use crate::error::Result;
 use crate::session::ref_choice::choose_audited_ref;
 use crate::session::refresh::{Refresh, after_failed_fetch};
 use crate::session::{Session, pinned_ledger};
-use crate::{Code, Context, Note, hints};
+use crate::{Code, Context, hints};
 
 pub(crate) use charters::charter_periods;
 
@@ -114,11 +114,6 @@ pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Au
     let violations = &view.examination.failure_kinds();
     let mut notes = Vec::from_iter(session.note_on_earlier_ledger()?);
     notes.extend(latest.notes_on_forge()?);
-    if selection.period.is_reversed() {
-        notes.push(Note::ToDo(
-            "The period is empty, because --from is after --to. Swap them.".to_owned(),
-        ));
-    }
     let mut verify = hints::verify();
     if request.genesis.is_some() && pinned_ledger(&latest.repo)?.is_none() {
         notes.extend(note_on_published_copy(

@@ -57,7 +57,7 @@ pub(super) fn questions_about(
         });
     let mut questions = all_questions(true);
     questions.retain(|question| match question {
-        Question::OwnDomainOnly if has_consent => false,
+        Question::OwnDomainOnly if has_consent || is_by_only_approver(tally, facts) => false,
         Question::OwnDomainOnly => {
             is_by_authors_only
                 || (!approvals.is_empty() && domains.iter().all(|d| **d == facts.proposer.domain))
@@ -92,6 +92,25 @@ pub(super) fn questions_about(
         | Question::WeakensPolicy => false,
     });
     questions
+}
+
+/// Returns whether it is a charter that nobody but its author could have approved, such
+/// as the one that adds a second approver.
+fn is_by_only_approver(tally: &Tally, facts: &ProposalFacts) -> bool {
+    let judging = facts
+        .decision
+        .as_ref()
+        .and_then(|decision| tally.dag().charter(decision.charter));
+    let Some(charter) = judging.map(|node| &node.charter) else {
+        return false;
+    };
+    let mut approvers = charter
+        .members()
+        .iter()
+        .filter(|member| charter.may_approve(&member.name));
+    facts.subject == Subject::Charter
+        && facts.rule.is_some()
+        && approvers.all(|member| member.name == facts.proposer.name)
 }
 
 fn all_questions(has_policy: bool) -> Vec<Question> {

@@ -125,6 +125,18 @@ impl<'a> RowMaker<'a> {
         if !matches!(found.decision.objects, ObjectCheck::Same) {
             facts.merges.clear();
         }
+        // The commit of its author never reaches the ref, and the batch has made another one.
+        if found.decision.proposal != id
+            && let Some(commit) = self.records.get(&id).and_then(|record| record.commit)
+        {
+            facts.to = Some(commit);
+            facts.from = self
+                .objects
+                .parents(commit)
+                .unwrap_or_default()
+                .first()
+                .copied();
+        }
         let parts = self.tally.parts_or_itself(id);
         let doubt = parts.iter().find_map(|it| self.records.get(it)?.doubt);
         // The approvals were given to other commits than may have come in.

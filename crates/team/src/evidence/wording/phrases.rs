@@ -77,7 +77,8 @@ pub fn quoted_title(record: &ChangeRecord) -> String {
     number(record) + &Untrusted(&record.title).quoted()
 }
 
-fn number(record: &ChangeRecord) -> String {
+/// Returns the number of its request and a space. Empty without a request.
+pub fn number(record: &ChangeRecord) -> String {
     record
         .request
         .as_ref()

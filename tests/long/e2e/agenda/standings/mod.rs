@@ -118,7 +118,10 @@ fn a_change_whose_agent_stays_away_is_counted_at_once_and_becomes_her_turn() {
     let later = her.later();
     let list = await_list(&office, &later, &["unblock"]);
     let task = later.seat.works(list[0]["command"].as_str().unwrap());
-    assert!(task.contains("conflicts with") && task.contains("propose --replaces"), "{task}");
+    assert!(
+        task.contains("conflicts with") && task.contains("propose --replaces"),
+        "{task}"
+    );
     // A wait in its worktree shows that the agent is back.
     let agent = later.seat.at(work.agent.unwrap().dir);
     agent.ok(&["next", "--wait", "--timeout", "0"]);
