@@ -130,14 +130,15 @@ const ADVICE: [&str; 10] = [
 ];
 
 /// The other commands. The first five propose nothing, `edit` is `propose --file` on a terminal, and
-/// the last two protect less on purpose.
-const NOT_ADVISED: [&str; 8] = [
+/// the last three protect less on purpose.
+const NOT_ADVISED: [&str; 9] = [
     "help",
     "show",
     "history",
     "diff",
     "import",
     "edit",
+    "trust",
     "unprotect",
     "unrequire",
 ];

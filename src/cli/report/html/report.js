@@ -13,7 +13,7 @@
    * @property {HTMLElement} row
    * @property {HTMLDetailsElement | undefined} decision
    * @property {Map<string, string[]>} values Those of each column: its whole text, and each item of a list.
-   * @property {string} words All that its row, its section and the tags of its decision say.
+   * @property {string} words All that its row, its section, and the tags and the id of its decision say.
    */
 
   /** @param {HTMLTableSectionElement} row @returns {Change} */
@@ -22,7 +22,7 @@
     const cells = [...row.rows[0].cells].map(textOf);
     const link = row.querySelector('a[href^="#"]');
     const decision = link ? byId(link.getAttribute('href').slice(1)).closest('details') : undefined;
-    const tags = [...(decision?.querySelectorAll('summary i') ?? [])].map(textOf);
+    const tags = [...(decision?.querySelectorAll('summary i, p:first-child') ?? [])].map(textOf);
     // A title is no list, and a name can have a remark in parentheses.
     /** @type {(name: string, text: string) => string[]} */
     const itemsOf = (name, text) => (name === 'change' ? [] : text.replace(/ \(.*?\)/g, '').split(', '));

@@ -30,12 +30,15 @@ addEventListener("pointerover", ({ target }) => {
 
 addEventListener("pointercancel", () => (isDragging = false));
 
-addEventListener("pointerup", ({ target, button }) => {
+addEventListener("pointerup", ({ target, button, pointerType }) => {
   const row = lineAt(target);
   const isClick = row && button === 0 && !isDragging && mayWrite() && getSelection().isCollapsed;
   if (isClick) select(row, false);
-  // The editor gets the focus after the browser has handled the click.
-  if (isClick || isDragging) setTimeout(remarkOnSelection);
+  if (isClick || isDragging) {
+    // Her next key must reach the editor. But after a touch, the browser has yet to move the focus.
+    if (pointerType === "mouse") remarkOnSelection();
+    else setTimeout(remarkOnSelection);
+  }
   isDragging = false;
 });
 

@@ -79,10 +79,10 @@ const near = new IntersectionObserver(
 );
 
 function filterFiles() {
-  const wanted = document.querySelector("#filter")?.value.trim().toLowerCase() ?? "";
+  const parts = document.querySelector("#filter")?.value.trim().toLowerCase().split("*") ?? [];
   const links = document.querySelectorAll(".tree a");
   for (const [index, file] of document.querySelectorAll(".files .file").entries()) {
-    file.hidden = links[index].hidden = !pathOf(file).toLowerCase().includes(wanted);
+    file.hidden = links[index].hidden = !parts.every((part) => pathOf(file).toLowerCase().includes(part));
   }
 }
 

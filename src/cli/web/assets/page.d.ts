@@ -7,6 +7,7 @@ interface Selectors {
   ".files": HTMLElement;
   ".files .file": HTMLDetailsElement;
   ".read input": HTMLInputElement;
+  ".tree": HTMLElement;
   ".tree a": HTMLAnchorElement;
   "[data-finding]": HTMLElement;
   "[data-remark]": HTMLElement;

@@ -49,11 +49,13 @@ function fillGaps(body, lines, heading) {
   /** @type {(first: number, end: number) => HTMLTableRowElement[]} */
   const rowsOf = (first, end) => lines.slice(first - 1, end - 1).map((text, index) => keptRow(first + index + lead, first + index, text));
   for (const row of [...body.rows]) {
-    const start = startOfHunk(row);
+    const isEnd = row.matches(".end");
+    const start = isEnd ? lines.length + 1 : startOfHunk(row);
     if (row === heading && start - next > 2 * STEP) {
       if (next > 1) row.before(...rowsOf(next, next + STEP));
-      row.after(...rowsOf(start - STEP, start));
+      if (!isEnd) row.after(...rowsOf(start - STEP, start));
       row.dataset.start = String(start - STEP);
+      row.cells[2].textContent = "…";
     } else if (start && (!heading || row === heading)) {
       for (const kept of rowsOf(next, start)) row.before(kept);
       row.remove();
@@ -93,7 +95,7 @@ const onScreen = new IntersectionObserver(
       /** @type {HTMLAnchorElement | null} */
       const link = document.querySelector(`.tree a[href="#${target.id}"]`);
       link?.classList.toggle("present", isIntersecting);
-      const tree = link?.parentElement;
+      const tree = link?.closest(".tree");
       if (link && isIntersecting) tree.scrollTop = link.offsetTop - tree.clientHeight / 2;
     }
   },

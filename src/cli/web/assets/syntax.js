@@ -29,7 +29,7 @@ function defineLanguage(names, comment, string) {
 const LANGUAGES = [
   defineLanguage(/\.(rs|c|h|cc|cpp|hpp|cs|java|kt|scala|swift|zig)$/, SLASHES, String.raw`${DOUBLE_QUOTED}|'(?:[^'\\]|\\.)'`),
   defineLanguage(/\.([cm]?[jt]sx?|go|php|dart)$/, SLASHES, ANY_QUOTED),
-  defineLanguage(/\.(py|rb|sh|bash|zsh|toml|ya?ml|json)$/, String.raw`(?<!\S)#.*`, ANY_QUOTED),
+  defineLanguage(/\.(py|rb|sh|bash|zsh|toml|ya?ml|json)$/, String.raw`(?<!\S)#.*`, `""".*?(?:"""|$)|${ANY_QUOTED}`),
 ];
 
 // Longer files and lines stay plain, so that scrolling and typing stay fast.

@@ -22,6 +22,9 @@ use crate::cli::web::frame::Place;
 use crate::cli::web::parts::line;
 use crate::cli::web::pictures::picture_type;
 
+/// How many unchanged lines end a hunk, unless its file ends first.
+const CONTEXT_LINES: usize = 3;
+
 pub(super) struct ShownFile<'a> {
     /// Its lines, without carriage returns if all of them have one.
     pub patch: NumberedFile,
@@ -143,6 +146,12 @@ pub(super) fn table(file: &NumberedFile, annotations: &[Placed<'_>], place: &Pla
     let marks = changed_words(&file.lines);
     let respaced = respaced_lines(&file.lines);
     let idle = in_respaced_hunks(&file.lines, &respaced);
+    let last_lines = file.lines.last_chunk::<CONTEXT_LINES>();
+    let may_go_on = last_lines.is_some_and(|lines| {
+        lines
+            .iter()
+            .all(|line| matches!(line.kind, LineKind::Kept { .. }))
+    });
     html! {
         table.diff {
             @for (position, line) in file.lines.iter().enumerate() {
@@ -151,8 +160,13 @@ pub(super) fn table(file: &NumberedFile, annotations: &[Placed<'_>], place: &Pla
                     tr.said { td colspan="3" { (placed.render(place)) } }
                 }
             }
+            @if may_go_on { tr.hunk.end { th { (more_lines()) } th {} td {} } }
         }
     }
+}
+
+fn more_lines() -> Html {
+    html! { button.expand type="button" aria-label="More lines" title="More lines" {} }
 }
 
 fn sign(kind: LineKind) -> &'static str {
@@ -181,7 +195,7 @@ fn row(line: &NumberedLine, marks: &[Range<usize>], is_respaced: bool, is_idle: 
         tr.(class).respaced[is_respaced].idle[is_idle] {
             th {
                 @if let Some(number) = old { (number) }
-                @if follows_gap { button.expand type="button" aria-label="More lines" title="More lines" {} }
+                @if follows_gap { (more_lines()) }
             }
             th { @if let Some(number) = line.kind.new_number() { (number) } }
             td {

@@ -166,10 +166,12 @@ fn tree(files: &[ShownFile<'_>]) -> Html {
     let indexed = Vec::from_iter(files.iter().map(|it| &it.patch).enumerate());
     html! {
         @for group in indexed.chunk_by(|a, b| split(a.1).0 == split(b.1).0) {
-            @if let Some((_, first)) = group.first() { p { (line(&format!("{}/", split(first).0))) } }
-            @for (index, file) in group {
-                a href={ "#file-" (index) } {
-                    span.name { (line(split(file).1)) } " " (size(file.stat.added, file.stat.removed))
+            div {
+                @if let Some((_, first)) = group.first() { p { (line(&format!("{}/", split(first).0))) } }
+                @for (index, file) in group {
+                    a href={ "#file-" (index) } {
+                        span.name { (line(split(file).1)) } " " (size(file.stat.added, file.stat.removed))
+                    }
                 }
             }
         }

@@ -62,7 +62,7 @@ fn earlier_change(other: &EarlierChange, change: &Change, place: &Place<'_>) -> 
             }
             @if other.discussion.more > 0 { p.more { (counted(other.discussion.more, "earlier remark")) } }
             ol.card.rows {
-                @for text in earlier_texts(other, true) {
+                @for text in earlier_texts(other, true).into_iter().filter(|text| place.desk.is_none() || !is_in_thread(&text.text, change)) {
                     @let (role, verb) = earlier_verb(other, text);
                     li.remark {
                         (Tone::from(role).icon())
@@ -73,6 +73,20 @@ fn earlier_change(other: &EarlierChange, change: &Change, place: &Place<'_>) -> 
             }
         }
     }
+}
+
+/// Returns whether the patch shows a signed text, as a remark or a reply.
+fn is_in_thread(text: &str, change: &Change) -> bool {
+    let remark = Remark::parse(text);
+    let reply = ThreadReply::parse(text);
+    change.annotations.iter().any(|annotation| {
+        annotation.thread.as_ref().is_some_and(|thread| {
+            remark.as_ref() == Some(&annotation.remark)
+                || reply
+                    .as_ref()
+                    .is_some_and(|reply| reply.thread == thread.id)
+        })
+    })
 }
 
 fn are_remarks_of_one_review(a: &JudgementView, b: &JudgementView) -> bool {

@@ -53,7 +53,11 @@ fn a_range_stays_on_the_old_side_and_context_comes_in_steps() {
     assert_eq!(sitting.tab.eval(shows), true);
     let kept = "document.querySelectorAll('.kept').length";
     let before = sitting.tab.eval(kept).as_u64().unwrap();
-    for (button, count) in [(".hunk .expand", before + 40), ("summary .expand", 195)] {
+    for (button, count) in [
+        (".hunk .expand", before + 40),
+        (".end .expand", before + 60),
+        ("summary .expand", 195),
+    ] {
         sitting
             .tab
             .eval(&format!("document.querySelector({button:?}).click()"));

@@ -235,7 +235,14 @@ fn an_approver_whom_a_commit_names_gets_a_mark_and_no_exception() {
     let person = &record_of(&report, change)["other_people"][0];
     assert_eq!(person["is_git_author"], true);
     assert!(server.passes_strictly(&[]));
-    assert!(server.audit(&[]).contains("ann (also a Git author)"));
+    let text = server.audit(&[]);
+    assert_eq!(text.matches("that person's Git name").count(), 1, "{text}");
+    assert!(!text.contains("also a Git author"), "{text}");
+    assert!(
+        server
+            .audit(&["--format=csv"])
+            .contains("ann (also a Git author)")
+    );
     assert!(attest(&server, "4").contains("SLSA_SOURCE_LEVEL_4"));
 }
 

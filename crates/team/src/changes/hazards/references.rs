@@ -8,7 +8,7 @@ use git_quorum_repository::store::text_of;
 use crate::Result;
 use crate::agent_program::OBEYED;
 
-/// A link, or an import such as `@docs/style.md` in the instructions of an agent.
+/// A link, or an import such as `@notes/style.md` in the instructions of an agent.
 struct Reference {
     source: String,
     /// Where it leads, as [`folded_with_slash`] spells it.

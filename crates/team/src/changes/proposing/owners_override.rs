@@ -44,9 +44,7 @@ impl OwnersOverride {
             let next = "run this again when that one has landed".to_owned();
             return Err(Error::new(Code::NotFound, message).hint(next));
         }
-        let title = writer.session().view(change)?.title;
-        let reason = reason.filter(|text| !text.trim().is_empty());
-        override_own(writer, change, reason.unwrap_or(&title))?;
+        override_own(writer, change, reason)?;
         writer.finish(&[])?;
         Ok(())
     }

@@ -472,7 +472,7 @@ impl Planned {
     ) -> Result<Submitted> {
         let is_public = writer.session().loaded.tally.proposal(view.id).is_some();
         if self.top.request.overrides && is_public && !view.is_done() {
-            override_own(writer, view.id, &view.title)?;
+            override_own(writer, view.id, self.top.request.reason_of_override())?;
         }
         if is_resumed {
             writer.finish(&[])?;

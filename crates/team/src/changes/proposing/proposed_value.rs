@@ -850,9 +850,11 @@ pub(super) fn withdraw_once(writer: &mut Writer, ids: &[EntryId]) -> Result<()> 
 /// Adds the proposer's own approval or override, as far as it wants one.
 pub(super) fn approve_own(writer: &mut Writer, id: EntryId, intent: &Intent) -> Result<()> {
     if intent.overrides {
-        let given = intent.reason.as_ref().or(intent.description.as_ref());
-        let reason = given.filter(|it| !it.trim().is_empty());
-        override_own(writer, id, reason.unwrap_or(&intent.title))
+        override_own(
+            writer,
+            id,
+            intent.reason.as_deref().or(intent.description.as_deref()),
+        )
     } else if intent.approve {
         approve(writer, id)
     } else {
@@ -860,8 +862,9 @@ pub(super) fn approve_own(writer: &mut Writer, id: EntryId, intent: &Intent) -> 
     }
 }
 
-/// Approves a proposal with an override, unless its decision is final or it has others' work.
-pub(super) fn override_own(writer: &mut Writer, id: EntryId, reason: &str) -> Result<()> {
+/// Approves a proposal with an override, unless its decision is final or it has others' work. Without
+/// a reason, the title is the reason.
+pub(super) fn override_own(writer: &mut Writer, id: EntryId, reason: Option<&str>) -> Result<()> {
     let tally = &writer.session().loaded.tally;
     if tally.is_decided(tally.current_version(id)) && !tally.is_for_forge(id) {
         return Ok(());
@@ -870,6 +873,10 @@ pub(super) fn override_own(writer: &mut Writer, id: EntryId, reason: &str) -> Re
     if is_withheld {
         return Ok(());
     }
+    let title = writer.session().view(id)?.title;
+    let reason = reason
+        .filter(|text| !text.trim().is_empty())
+        .unwrap_or(&title);
     let request = ReviewRequest {
         overrides: true,
         ..approval(writer.session().latest_version(id), reason).into()

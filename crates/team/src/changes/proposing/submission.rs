@@ -307,7 +307,7 @@ impl Resolved {
             && let Some(id) = continuing_version(writer, replaced, request)?
         {
             if request.overrides {
-                override_own(writer, id, &self.intent.title)?;
+                override_own(writer, id, request.reason_of_override())?;
             }
             return Ok(self.unchanged(id));
         }
