@@ -22,6 +22,10 @@ pub(crate) const WHAT_REMAINS: &str = "A program under your account can still re
 
 /// How to reserve the protected refs.
 #[derive(Debug, Default)]
+#[cfg_attr(
+    not(feature = "panel"),
+    expect(dead_code, reason = "only a forge's API needs it")
+)]
 pub(crate) struct Reserve {
     pub token_file: Option<PathBuf>,
     pub ssh_address: Option<String>,

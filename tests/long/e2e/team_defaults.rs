@@ -56,7 +56,7 @@ fn a_new_team_merges_all_lines_unless_it_cannot_or_chooses_its_own() {
         let (made, notes) = app.noted(&words(&line));
         assert!(!notes.contains("no effect"), "{arguments}: {notes}");
         let found = charter(&app);
-        assert_eq!(found["v"], 5, "{arguments}");
+        assert_eq!(found["v"], 6, "{arguments}");
         assert_eq!(found["policy"]["history"], "linear");
         assert_eq!(found["policy"]["objections"], false);
         assert_eq!(found["workflow"]["lines"], lines, "{arguments}");

@@ -114,4 +114,4 @@ pub use settings::present_hooks::{CLONE_HOOKS, ORIGINAL_SUFFIX, OUR_HOOKS, hook_
 pub use sharing::{FileKind, Sharing};
 pub use sharing::{QUORUM_DIR, STACKS_DIR};
 pub use text::{clean_text, is_unprintable};
-pub use warm::{Checkout, Keeping, WarmDirectory, Warmth, prune_cache};
+pub use warm::{Checkout, Keeping, WarmDirectory, Warmth, is_build_file, prune_cache};

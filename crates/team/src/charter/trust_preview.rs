@@ -4,7 +4,7 @@ use git_quorum_core::charter::{MemberName, PathPattern, TrustedPaths};
 use git_quorum_core::id::Oid;
 use git_quorum_repository::hint::Hint;
 use git_quorum_repository::quote::{self, Untrusted};
-use git_quorum_repository::repo::ChangedFile;
+use git_quorum_repository::repo::{ChangedFile, is_build_file};
 use git_quorum_repository::wording::{counted, with_and};
 
 use crate::changes::checks::test_files::is_code;
@@ -101,6 +101,7 @@ pub(super) fn preview(
     let mut code = Vec::new();
     for file in &landed.files {
         let runs = file.new.is_some_and(|new| new.is_executable())
+            || is_build_file(&file.path)
             || is_code(&String::from_utf8_lossy(&file.path));
         if runs && trust.covers(&file.path) {
             code.push(shown(&file.path));
@@ -111,7 +112,10 @@ pub(super) fn preview(
         code.push(format!("{more} more"));
     }
     if !code.is_empty() {
-        lines.push(format!("These trusted files are code: {}.", with_and(code)));
+        lines.push(format!(
+            "These trusted files are code, or choose what is installed: {}.",
+            with_and(code)
+        ));
     }
     lines.push(
         "An agent can add or change any trusted file unread, and other agents may read it. If the tests \

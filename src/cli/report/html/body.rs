@@ -11,6 +11,9 @@ use crate::cli::style::Role;
 /// Dates and ids are at most this long, and stay in one line.
 const UNBROKEN: usize = 12;
 
+/// A table with more rows gets fixed columns, so that a browser lays out only the rows in view.
+const LONG_TABLE: usize = 500;
+
 pub(crate) fn document(document: &Document, anchors: &Anchors) -> Html {
     let verdict = &document.verdict;
     let first_changes = document.sections.iter().position(has_changes);
@@ -90,7 +93,7 @@ fn item(item: &Item, anchors: &Anchors) -> Html {
 /// Each row is a group with its notes, so that no page break comes between them.
 fn table(table: &Table, anchors: &Anchors) -> Html {
     html! {
-        div class="wide" tabindex="0" { table class="rows" {
+        div class="wide" tabindex="0" { table.rows.long[table.rows.len() > LONG_TABLE] {
             thead { tr { @for name in &table.head { th scope="col" { (name) } } } }
             @for row in &table.rows {
                 tbody data-kind=[row.kind] {

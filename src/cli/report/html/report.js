@@ -81,6 +81,8 @@
     decision.scrollIntoView();
   }
 
+  // Reading a long table takes a moment, which should not come after her first key.
+  field?.addEventListener('focus', filter, { once: true });
   field?.addEventListener('input', () => {
     filter();
     history.replaceState(null, '', '#q=' + encodeURIComponent(field.value));

@@ -25,7 +25,7 @@ const MARKS: [(IsMarked, &str); 2] = [
     ),
     (
         |it| it.is_git_author,
-        "the commits carry that person's Git name, as those of her agents do",
+        "the commits carry that person's Git name, so she or her agents may have written them",
     ),
 ];
 

@@ -62,7 +62,7 @@ fn each_row_of_the_table_is_written_and_says_what_the_team_trusts() {
         let (_, notes) = app.noted(&words(&format!("team new {members}")));
         assert!(notes.contains(advice), "{members}: {notes}");
         let charter = charter(&app);
-        assert_eq!(charter["v"], 5);
+        assert_eq!(charter["v"], 6);
         assert_eq!(
             charter["approval"],
             json!({"changes": changes, "charter": of_charter})
@@ -94,7 +94,7 @@ fn everybody_is_told_to_update_if_the_ledger_began_in_a_later_format() {
     let server = app.at(app.world.path("server.git"));
     server.works(
         r#"genesis=$(git for-each-ref --format='%(refname)' 'refs/quorum/*/genesis')
-        later=$(git cat-file commit $genesis | sed 's/"v":5/"v":999/g' | git hash-object -wt commit --stdin)
+        later=$(git cat-file commit $genesis | sed 's/"v":6/"v":999/g' | git hash-object -wt commit --stdin)
         git update-ref $genesis $later"#,
     );
 

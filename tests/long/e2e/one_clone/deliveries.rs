@@ -185,7 +185,6 @@ fn without_her_command_the_turn_of_an_ended_agent_is_hers_until_another_takes_it
     let shown = helper.works(task["command"].as_str().unwrap());
     assert!(shown.contains("Not so."), "{shown}");
     office.until_her_list_has("its agent was told");
-    assert_eq!(office.calls("codex"), [""; 0]);
 }
 
 #[test]

@@ -17,7 +17,7 @@ fn offer(team: &OneClone, branch: &str, script: &str) -> (Seat, String) {
     (agent, change)
 }
 
-const FILES: &str = "echo a >docs/a.md && echo c >docs/conf.py && echo t >tests/t && echo r >README.md && \
+const FILES: &str = "echo a >docs/a.md && echo c >docs/conf.py && echo six >docs/requirements.txt && echo t >tests/t && echo r >README.md && \
                      echo s >code && ln -s docs/rules.md CLAUDE.md && mkdir docs/in && \
                      ln -s docs/in .cursor && ln -s ../out docs/in/rules && \
                      echo See @docs/style.md. >GEMINI.md && echo @more.md >docs/style.md";
@@ -307,7 +307,10 @@ fn she_sees_what_she_gives_up_and_a_pattern_that_trusts_nothing_says_why() {
     team.land(&change, "docs/b.md");
     for (pattern, words) in [
         ("./docs", "1 would have landed without an approval"),
-        ("docs/", "These trusted files are code: docs/conf.py."),
+        (
+            "docs/",
+            "or choose what is installed: docs/conf.py and docs/requirements.txt.",
+        ),
         ("doc/", "no protected branch has such a file"),
         ("readme.md", "it misses README.md"),
         ("AGENTS.md", "always need an approval"),

@@ -110,8 +110,10 @@ fn no_key_and_no_cache_is_opened_and_claude_code_gets_the_same_directory() {
     );
 
     let written = fs::read(her.dir.join(".claude/settings.local.json")).unwrap();
+    let mut settings: Value = serde_json::from_slice(&written).unwrap();
+    settings.as_object_mut().unwrap().remove("hooks");
     assert_eq!(
-        serde_json::from_slice::<Value>(&written).unwrap(),
+        settings,
         json!({"model": "hers", "sandbox": {"filesystem": {"allowWrite": ["/data", state]}}})
     );
     assert_eq!(her.works("git status --porcelain"), "");

@@ -35,6 +35,7 @@ use git_quorum_core::id::Oid;
 use super::{Prepared, Repo, RepoError, Scratch, remove_all};
 use contents::{Contents, Key};
 pub use kept::{Keeping, prune_cache};
+pub use plan::is_build_file;
 
 /// The size above which a warm state is dropped, in bytes.
 const MOST_BYTES: u64 = 20 << 30;

@@ -146,13 +146,17 @@ fn may_start_from(warm: &Contents, commit: &Contents) -> bool {
         };
         match warm.entries.get(key) {
             Some(old) if old.content == entry.content => true,
-            _ => !TreeFile { mode, oid }.is_link() && !is_build_file(key),
+            _ => {
+                !TreeFile { mode, oid }.is_link()
+                    && !is_build_file(path_in_commit(key).unwrap_or(key))
+            }
         }
     })
 }
 
-fn is_build_file(key: &[u8]) -> bool {
-    let path = String::from_utf8_lossy(path_in_commit(key).unwrap_or(key)).to_lowercase();
+/// Returns whether a path of a commit says how to build a project, or what to install for it.
+pub fn is_build_file(path: &[u8]) -> bool {
+    let path = String::from_utf8_lossy(path).to_lowercase();
     let (directory, name) = path.rsplit_once('/').unwrap_or(("", &path));
     let mut directories = BUILD_DIRECTORIES.split_whitespace();
     let mut patterns = BUILD_FILES.split_whitespace();
@@ -217,10 +221,10 @@ mod tests {
             "app/migrations/0001_initial.py",
             "api/schema.graphql",
         ] {
-            assert!(is_build_file(&key_below(FILES, path.as_bytes())), "{path}");
+            assert!(is_build_file(path.as_bytes()), "{path}");
         }
         for path in ["src/lock.rs", "notes.txt", "setup.py.md", "version"] {
-            assert!(!is_build_file(&key_below(FILES, path.as_bytes())), "{path}");
+            assert!(!is_build_file(path.as_bytes()), "{path}");
         }
     }
 }
