@@ -1,5 +1,7 @@
 //! Prints the reviews that a page has sent, asks, and signs exactly what it has printed.
 
+use std::collections::BTreeSet;
+
 use git_quorum_repository::quote::{self, Untrusted};
 use git_quorum_repository::repo::Repo;
 use git_quorum_repository::wording::counted;
@@ -30,7 +32,9 @@ pub(crate) fn confirm_and_sign(
     let lapsed = Vec::from_iter(edits.extract_if(.., |edit| desk.has_lapsed(&session, edit)));
     desk.drafts.apply(lapsed.iter().map(Edit::deletion))?;
     if edits.iter().all(|edit| edit.choice().is_none()) {
-        problems.push("Nothing was signed, because the change was replaced, withdrawn or landed. Your words are kept.".to_owned());
+        let why = "Nothing was signed, because the change was replaced, withdrawn or landed. Your \
+                   words are kept.";
+        problems.push(why.to_owned());
     }
     for (verdict, draft) in with_drafts(&session.loaded.tally, edits) {
         match Finished::of(&session, reviewer, &verdict, draft) {
@@ -46,6 +50,13 @@ pub(crate) fn confirm_and_sign(
     }
     let tally = &session.loaded.tally;
     all.sort_by_key(|it| tally.changes_below(it.change.id).count());
+    // Several changes of one author can show the same design decision.
+    let mut judged = BTreeSet::new();
+    for finished in &mut all {
+        finished
+            .decisions
+            .retain(|decision| judged.insert(decision.id));
+    }
     problems.iter().cloned().for_each(note_if_possible);
     let mut outcome = Outcome::default();
     if !all.is_empty() {

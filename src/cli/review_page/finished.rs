@@ -15,12 +15,12 @@ use git_quorum_team::changes::discussion::thread_reply::ThreadReply;
 use git_quorum_team::changes::discussion::threads::{Thread, check_replies, threads};
 use git_quorum_team::changes::reading::change_view::{Extent, Reader, change_view};
 use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
-use git_quorum_team::changes::reviewing::pending_review::decisions_beside;
 use git_quorum_team::changes::reviewing::remark_check::ChangedFiles;
 use git_quorum_team::changes::reviewing::review_request::ReviewRequest;
 use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::changes::versions::replacements::replaced_changes;
 use git_quorum_team::questions::design_list::DesignDecisionView;
+use git_quorum_team::questions::design_of_change::decisions_beside;
 use git_quorum_team::{Code, Error, Result, Session};
 
 use super::reviewer::Reviewer;

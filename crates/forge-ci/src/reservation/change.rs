@@ -12,10 +12,11 @@ use git_quorum_team::error::path_setting;
 use git_quorum_team::file::{create_private_directory, directory_of, remove_if_present, replace};
 use git_quorum_team::{Code, Error, Result};
 
+use super::Reservation;
+use super::names::{LABEL, SCRATCH};
 use super::plan::Plan;
 use super::proof::Scratch;
 use super::record::Record;
-use super::{LABEL, Reservation, SCRATCH};
 
 impl Reservation<'_> {
     /// Carries out a plan, and proves the result. If a first reservation fails, this undoes it. One that

@@ -3,6 +3,7 @@
 
 mod change;
 mod failures;
+mod names;
 mod plan;
 mod proof;
 mod record;
@@ -18,12 +19,6 @@ pub use self::plan::Plan;
 pub use self::proof::{Probes, probe};
 use self::record::Record;
 use crate::access::{UserForge, network_of};
-
-/// How the names of our rules and of our key begin on the forge.
-const LABEL: &str = "git-quorum";
-
-/// The branch on which pushes are tried. It has a rule like the protected refs, and does not exist.
-const SCRATCH: &str = "refs/heads/git-quorum-proof";
 
 /// A clone, its remote, and an administrator's access to the settings there.
 pub struct Reservation<'a> {

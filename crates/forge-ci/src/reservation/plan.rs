@@ -6,8 +6,9 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::LANDING_URL;
 use git_quorum_team::{Code, Error, Result};
 
+use super::Reservation;
+use super::names::{LABEL, SCRATCH};
 use super::record::Record;
-use super::{LABEL, Reservation, SCRATCH};
 
 /// What a reservation would do.
 pub struct Plan {
@@ -42,7 +43,9 @@ impl Reservation<'_> {
             .flat_map(|record| record.rules.keys())
         {
             if plan.rules.iter().all(|rule| rule.name != *name) {
-                plan.changes.push(format!("put the rule {name:?} back as it was, because the charter no longer protects its refs"));
+                plan.changes.push(format!(
+                    "put the rule {name:?} back, because the charter no longer protects its refs"
+                ));
             }
         }
         self.check_nothing_refuses_box(charter)?;

@@ -5,7 +5,7 @@ use git_quorum_repository::quote;
 use git_quorum_repository::repo::{Expect, PushReport, PushStatus, RefPush, Repo};
 use git_quorum_team::{Code, Error, Result};
 
-use super::SCRATCH;
+use super::names::SCRATCH;
 
 /// What pushes have shown about a reservation. Each is `Ok` if it went as it should.
 pub struct Probes {

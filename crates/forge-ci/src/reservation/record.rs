@@ -12,7 +12,7 @@ use git_quorum_team::{Code, Error, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::LABEL;
+use super::names::LABEL;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Record {

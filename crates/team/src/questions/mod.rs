@@ -4,6 +4,7 @@ pub mod ask;
 pub mod decide;
 pub mod design_list;
 pub mod design_news;
+pub mod design_of_change;
 pub mod list;
 pub mod seen_design;
 pub mod withdraw_design;

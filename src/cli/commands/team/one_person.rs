@@ -215,7 +215,10 @@ impl NewlyMade<'_> {
         if let Some(remote) = &self.start.remote {
             let address = self.session.repo.fetch_address(remote)?;
             lines.push(match GitAddress::parse(&address).local_path() {
-                _ if self.is_reserved => format!("{} refuses each push there but those of the box. {WHAT_REMAINS}", quote::line(remote)),
+                _ if self.is_reserved => format!(
+                    "{} refuses each push there but those of the box. {WHAT_REMAINS}",
+                    quote::line(remote)
+                ),
                 Some(path) => format!(
                     "To make the server refuse other changes: git --git-dir={} quorum install --server",
                     quote::shell_word(path)

@@ -155,7 +155,8 @@ pub(super) fn table(file: &NumberedFile, annotations: &[Placed<'_>], place: &Pla
     html! {
         table.diff {
             @for (position, line) in file.lines.iter().enumerate() {
-                (row(line, marks.get(&position).map_or(&[], Vec::as_slice), respaced.contains(&position), idle.contains(&position)))
+                @let marks = marks.get(&position).map_or([].as_slice(), Vec::as_slice);
+                (row(line, marks, respaced.contains(&position), idle.contains(&position)))
                 @for placed in annotations.iter().filter(|it| it.spot == Spot::Line(position)) {
                     tr.said { td colspan="3" { (placed.render(place)) } }
                 }

@@ -54,6 +54,9 @@ pub(crate) fn remarks(change: &Change, place: &Place<'_>) -> Html {
 }
 
 fn earlier_change(other: &EarlierChange, change: &Change, place: &Place<'_>) -> Html {
+    // A reviewer has read the patch before she gets here.
+    let texts = earlier_texts(other, true).into_iter();
+    let texts = texts.filter(|text| place.desk.is_none() || !is_in_thread(&text.text, change));
     html! {
         section id={ "earlier-" (other.change_id.short()) } {
             h2.sentence {
@@ -62,7 +65,7 @@ fn earlier_change(other: &EarlierChange, change: &Change, place: &Place<'_>) -> 
             }
             @if other.discussion.more > 0 { p.more { (counted(other.discussion.more, "earlier remark")) } }
             ol.card.rows {
-                @for text in earlier_texts(other, true).into_iter().filter(|text| place.desk.is_none() || !is_in_thread(&text.text, change)) {
+                @for text in texts {
                     @let (role, verb) = earlier_verb(other, text);
                     li.remark {
                         (Tone::from(role).icon())

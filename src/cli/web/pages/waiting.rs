@@ -28,7 +28,11 @@ pub(crate) fn waiting(reader: &Reader, place: &Place<'_>, desk: &Desk) -> Result
         (bypasses(&waiting))
         @if !waiting.changes.is_empty() {
             section #waiting {
-                ul.card.rows { @for change in &waiting.changes { (row(change, desk.draft(reader.session(), change.view.change_id), &waiting, place)) } }
+                ul.card.rows {
+                    @for change in &waiting.changes {
+                        (row(change, desk.draft(reader.session(), change.view.change_id), &waiting, place))
+                    }
+                }
             }
         }
         @if !waiting.tasks.is_empty() {

@@ -19,7 +19,12 @@ fn the_code_of_an_outsider_runs_only_after_her_approval() {
     );
     let fork = her.at(her.world.path("fork"));
     fork.commit("broken", "Break it");
-    fork.git(&["push", "--no-verify", "origin", "HEAD:refs/pull/7/head"]);
+    fork.git(&[
+        "push",
+        "--no-verify",
+        "origin",
+        "HEAD:refs/merge-requests/7/head",
+    ]);
     let outside = id(&her.ok(&["propose", "--request", "7"]));
     let agent = her.at(her.world.path("own"));
     agent.commit("broken", "Break it too");
@@ -27,6 +32,11 @@ fn the_code_of_an_outsider_runs_only_after_her_approval() {
 
     let shown = |change: &str| her.works(&format!("git quorum show {change}"));
     let has_failed = |change: &str| shown(change).contains("tests failed");
+    let message = shown(&outside);
+    assert!(
+        message.contains("request !7") && !message.contains("Closes"),
+        "{message}"
+    );
     // The box tests the older change first, if it may.
     soon(|| has_failed(&own), || shown(&own));
     assert!(!has_failed(&outside), "{}", shown(&outside));

@@ -14,11 +14,12 @@ use git_quorum_team::changes::reading::shown_commits::{LastRead, last_read};
 use git_quorum_team::changes::reading::unchanged_levels::levels_of_stack;
 use git_quorum_team::changes::reading::{change_view, since};
 use git_quorum_team::changes::reviewing::need_of_review::why_no_review;
-use git_quorum_team::changes::reviewing::pending_review::{decisions_beside, takes_verdict};
+use git_quorum_team::changes::reviewing::pending_review::takes_verdict;
 use git_quorum_team::changes::standing::proposal::ProposalView;
 use git_quorum_team::changes::versions::replacements::replaced_changes;
 use git_quorum_team::evidence::facts::{ProposalFacts, proposal_facts};
 use git_quorum_team::questions::design_list::DesignDecisionView;
+use git_quorum_team::questions::design_of_change::decisions_beside;
 use git_quorum_team::{Error, Result};
 
 use super::Reader;

@@ -8,9 +8,10 @@ use git_quorum_team::changes::agenda::next::Agenda;
 use git_quorum_team::changes::agenda::task::{Task, TaskKind};
 use git_quorum_team::changes::attention::{Need, NeedKind, needs_in_ledger};
 use git_quorum_team::changes::discussion::spot_checks::{Drawn, unread_trusted_changes};
-use git_quorum_team::changes::reviewing::pending_review::{decisions_beside, takes_verdict};
+use git_quorum_team::changes::reviewing::pending_review::takes_verdict;
 use git_quorum_team::changes::standing::lists::held_up_changes;
 use git_quorum_team::changes::standing::proposal::ProposalView;
+use git_quorum_team::questions::design_of_change::decisions_beside;
 use git_quorum_team::{Bypass, Result};
 
 use super::Reader;

@@ -8,6 +8,13 @@ use crate::changes::planning::propose_request::{Propose, Target};
 use crate::changes::versions::outsiders::{OUTSIDE_REQUEST, outside_request};
 use crate::{Code, Error, Result, Session};
 
+/// Where forges keep the head of a request, and how a message refers to it. On GitLab, `Closes #7` would
+/// close an unrelated issue.
+const FORMS: [(&str, &str); 2] = [
+    ("refs/pull", "Closes #"),
+    ("refs/merge-requests", "See merge request !"),
+];
+
 /// What only a forge's API says about a request. Both texts are untrusted.
 pub struct RequestDetails {
     pub title: String,
@@ -24,7 +31,7 @@ pub fn propose_request(
     details: Option<RequestDetails>,
     proposal: &mut Propose,
 ) -> Result<()> {
-    let head = fetch_head(session, remote, number)?;
+    let (head, reference) = fetch_head(session, remote, number)?;
     proposal.target = Target::Commit(head.to_string());
     // She has not read it yet.
     proposal.approve = false;
@@ -34,8 +41,8 @@ pub fn propose_request(
         proposal.title = proposal.title.take().or(start.map(str::to_owned));
         proposal.onto.get_or_insert(format!("refs/heads/{target}"));
     }
-    // A forge acts on `Closes`. Git would read no trailer in the same paragraph.
-    let footers = format!("Closes #{number}\n\n{OUTSIDE_REQUEST}{number}");
+    // Git would read no trailer in the same paragraph.
+    let footers = format!("{reference}{number}\n\n{OUTSIDE_REQUEST}{number}");
     proposal.text = Some(match proposal.text.take() {
         Some(text) => format!("{}\n\n{footers}", text.trim_end()),
         None => footers,
@@ -46,15 +53,15 @@ pub fn propose_request(
     Ok(())
 }
 
-fn fetch_head(session: &Session, remote: &str, number: u64) -> Result<Oid> {
-    let names = [
-        format!("refs/pull/{number}/head"),
-        format!("refs/merge-requests/{number}/head"),
-    ];
-    let listed = session
-        .repo
-        .ls_remote(remote, &names.each_ref().map(String::as_str))?;
-    let Some((name, head)) = names.iter().find_map(|name| listed.get_key_value(name)) else {
+/// Returns the head, and the words before the request's number in a message.
+fn fetch_head(session: &Session, remote: &str, number: u64) -> Result<(Oid, &'static str)> {
+    let forms = FORMS.map(|(place, reference)| (format!("{place}/{number}/head"), reference));
+    let names = forms.each_ref().map(|(name, _)| name.as_str());
+    let listed = session.repo.ls_remote(remote, &names)?;
+    let mut found = forms
+        .iter()
+        .filter_map(|(name, reference)| Some((name, listed.get(name)?, *reference)));
+    let Some((name, head, reference)) = found.next() else {
         let message = format!("{} has no pull request {number}.", quote::line(remote));
         return Err(
             Error::new(Code::NotFound, message).hint("take the number from the request's page")
@@ -64,7 +71,7 @@ fn fetch_head(session: &Session, remote: &str, number: u64) -> Result<Oid> {
         remote,
         &[format!("+{name}:refs/worktree/git-quorum-request")],
     )?;
-    Ok(*head)
+    Ok((*head, reference))
 }
 
 fn earlier_change(session: &Session, number: u64) -> Option<EntryId> {

@@ -8,8 +8,6 @@ use crate::changes::discussion::spot_checks::unread_trusted_changes;
 use crate::changes::standing::proposal::{ProposalState, ProposalView};
 use crate::changes::versions::notices::claimed_branch;
 use crate::changes::versions::replacements::{replaced_changes, successor};
-use crate::design::{Design, DesignState};
-use crate::questions::design_list::DesignDecisionView;
 use crate::{Result, Session};
 
 /// Returns whether a member's verdict can still matter. That ends with a withdrawal, a revision or the
@@ -44,38 +42,14 @@ pub fn continues(tally: &Tally, new: EntryId, old: EntryId) -> bool {
     };
     let last = tally.first_version(successor(tally, old).unwrap_or(old));
     let dag = tally.dag();
-    let is_later = |id| {
-        dag.find(id)
-            .zip(dag.find(last))
-            .is_some_and(|pair| dag.reaches(pair.1, pair.0))
+    let is_later = match (dag.find(last), dag.find(new)) {
+        (Some(last), Some(new)) => dag.reaches(last, new),
+        _ => false,
     };
     tally.is_withdrawn(last)
-        && is_later(new)
+        && is_later
         && work_of(last).is_some_and(|work| {
             let mut versions = replaced_changes(tally, new).chain([new]);
             versions.any(|id| work_of(id).as_ref() == Some(&work))
         })
-}
-
-/// Returns the pending design decisions that the author of a change has made for it, and that a member
-/// has not judged. She reads them with the change.
-pub fn decisions_beside(
-    session: &Session,
-    change: &ProposalView,
-    member: &MemberName,
-) -> Vec<DesignDecisionView> {
-    if !change.state.is_open() || change.subject.ref_name().is_none() || change.proposer == *member
-    {
-        return Vec::new();
-    }
-    let tally = &session.loaded.tally;
-    let design = Design::of(tally);
-    let own = design.all().iter().filter(|decision| {
-        let branch = decision.design_text().and_then(|text| text.branch);
-        decision.state == DesignState::Pending
-            && decision.proposal.author == change.proposer
-            && branch.is_none_or(|branch| change.branch.as_deref() == Some(branch))
-            && tally.opinion(member, decision.id()).is_none()
-    });
-    Vec::from_iter(own.map(|decision| session.design_view(decision)))
 }
