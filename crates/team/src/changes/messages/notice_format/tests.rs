@@ -85,6 +85,7 @@ fn every_notice_keeps_its_bytes() {
             },
             "early success of tests: 2 passed: good",
         ),
+        (Notice::NeedsApproval("why"), "needs approval: why"),
         (Notice::HoldsApproval("a\nb"), "holds its approval: a\nb"),
         (Notice::Pause(name("r1")), "pause reviewer: r1"),
         (Notice::Resume(name("r1")), "resume reviewer: r1"),
