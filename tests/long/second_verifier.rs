@@ -63,7 +63,7 @@ fn it_agrees_on_all_vectors() {
     let python = python();
     let (agrees, text) = check(&python, Path::new(VERIFIER), &[PathBuf::from(VECTORS)]);
     let all = format!(
-        "{} accounts, {} invalid, {} ledgers, 4 tables, {} valid, {} walks: 0 differ\n",
+        "{} accounts, {} invalid, {} ledgers, 6 tables, {} valid, {} walks: 0 differ\n",
         count("accounts"),
         count("invalid"),
         count("ledgers"),
