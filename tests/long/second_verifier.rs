@@ -99,9 +99,9 @@ const BROKEN_FORMS: [(&str, &str); 5] = [
 const BROKEN_RULES: [(&str, &str); 34] = [
     ("len(earlier.lineage) >= oldest", "True"),
     // Version 2.
-    ("charter.asking, folds]", "charter.asking]"),
+    ("charter.asking, folds,", "charter.asking,"),
     ("[about, charter.lines,", "[about,"),
-    ("charter.asking, folds]", "folds]"),
+    ("charter.asking, folds,", "folds,"),
     ("on_parts or same and", "on_parts or"),
     ("in [proposal, *parts]", "in [proposal]"),
     (" and not other.knows(first)", ""),
@@ -203,8 +203,8 @@ const BROKEN_IN_VERSION_3: [(&str, &str); 32] = [
     ),
     ("\"lists\": [path_pattern, 64]", "\"lists\": [str, 64]"),
     (
-        "lists += [policy[\"lines_except\"], policy[\"lists\"]]",
-        "pass",
+        "lists += [policy[\"lines_except\"], policy[\"lists\"], ",
+        "lists += [",
     ),
     ("any(holds_override(m, policy) for m in members)", "True"),
     (" and condition[\"by\"] != policy[\"override\"]", ""),
