@@ -100,7 +100,7 @@ fn page_name(path: &str) -> String {
 
 /// The man directory that belongs to the directory of this program.
 fn default_directory() -> Result<PathBuf, Failure> {
-    let program = std::env::current_exe().map_err(|e| {
+    let program = crate::cli::environment::program().map_err(|e| {
         Failure::of_code(Code::NoProgram, e.to_string()).hint("name a directory: --dir DIR")
     })?;
     let prefix = program.parent().and_then(Path::parent);
