@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use git_quorum_repository::repo::objects::patch::{LineKind, NumberedLine, visible};
-use similar::{Algorithm, DiffOp, capture_diff_slices};
+use imara_diff::{Algorithm, Diff, InternedInput};
 
 /// Longer lines are not compared, because the time grows with the square of their length.
 const LINE_BYTES: usize = 500;
@@ -58,6 +58,16 @@ pub(crate) fn changed_words(lines: &[NumberedLine]) -> BTreeMap<usize, Vec<Range
     marks
 }
 
+/// Compares two lists of words or of lines.
+pub(super) fn diff(old: &[impl AsRef<str>], new: &[impl AsRef<str>]) -> Diff {
+    let mut input = InternedInput::default();
+    input.update_before(old.iter().map(AsRef::as_ref));
+    input.update_after(new.iter().map(AsRef::as_ref));
+    let mut diff = Diff::compute(Algorithm::MyersMinimal, &input);
+    diff.postprocess_no_heuristic(&input);
+    diff
+}
+
 /// Returns the changed bytes of both lines. `None` unless much of both stays.
 fn difference(old: &str, new: &str) -> Option<[Vec<Range<usize>>; 2]> {
     if old.len().max(new.len()) > LINE_BYTES {
@@ -67,17 +77,15 @@ fn difference(old: &str, new: &str) -> Option<[Vec<Range<usize>>; 2]> {
     let [old_words, new_words] = texts.each_ref().map(|it| words(it));
     let mut in_old = Vec::new();
     let mut in_new = Vec::new();
-    let mut kept = 0;
-    for operation in capture_diff_slices(Algorithm::Myers, &old_words, &new_words) {
-        if let DiffOp::Equal { .. } = operation {
-            let same = old_words.get(operation.old_range())?;
-            kept += same.iter().map(|it| it.trim().len()).sum::<usize>();
-        } else {
-            add_range(&mut in_old, &old_words, operation.old_range());
-            add_range(&mut in_new, &new_words, operation.new_range());
-        }
+    let letters = |words: &[&str]| words.iter().map(|word| word.trim().len()).sum::<usize>();
+    let mut kept = letters(&old_words);
+    for hunk in diff(&old_words, &new_words).hunks() {
+        let [removed, added] =
+            [hunk.before, hunk.after].map(|range| range.start as usize..range.end as usize);
+        kept -= letters(old_words.get(removed.clone())?);
+        add_range(&mut in_old, &old_words, removed);
+        add_range(&mut in_new, &new_words, added);
     }
-    let letters = |words: &[&str]| words.iter().map(|it| it.trim().len()).sum::<usize>();
     let shorter = letters(&old_words).min(letters(&new_words));
     let longer = letters(&old_words).max(letters(&new_words));
     let is_similar = kept > 0 && kept * 2 >= shorter && kept * 5 >= longer * 2;

@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 
 use git_quorum_repository::repo::objects::patch::{LineKind, NumberedLine};
-use similar::{Algorithm, DiffOp, capture_diff_slices};
 
-use super::changed_words::{Block, blocks};
+use super::changed_words::{Block, blocks, diff};
 
 /// Longer blocks are not compared, because the time grows with the square of their length.
 const BLOCK_LINES: usize = 2000;
@@ -17,18 +16,15 @@ pub(super) fn respaced_lines(lines: &[NumberedLine]) -> BTreeSet<usize> {
         if removed.len() + added.len() > BLOCK_LINES {
             continue;
         }
-        for operation in
-            capture_diff_slices(Algorithm::Myers, &squeezed(&removed), &squeezed(&added))
-        {
-            if let DiffOp::Equal {
-                old_index,
-                new_index,
-                len,
-            } = operation
-            {
-                let old = removed.iter().skip(old_index).take(len);
-                let new = added.iter().skip(new_index).take(len);
-                respaced.extend(old.chain(new).map(|(index, _)| index));
+        let diff = diff(&squeezed(&removed), &squeezed(&added));
+        for (position, (index, _)) in (0..).zip(removed) {
+            if !diff.is_removed(position) {
+                respaced.insert(index);
+            }
+        }
+        for (position, (index, _)) in (0..).zip(added) {
+            if !diff.is_added(position) {
+                respaced.insert(index);
             }
         }
     }

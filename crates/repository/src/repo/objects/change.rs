@@ -106,7 +106,17 @@ impl Objects {
         {
             return Ok(digest);
         }
-        self.change_digest(None, commit)
+        // Each open change of a branch without a decision needs the same one.
+        if let Some(&(known, digest)) = self.first_state_root.get()
+            && commit == Some(known)
+        {
+            return Ok(digest);
+        }
+        let digest = self.change_digest(None, commit)?;
+        if let Some(commit) = commit {
+            self.first_state_root.get_or_init(|| (commit, digest));
+        }
+        Ok(digest)
     }
 
     /// Returns the digest of the state that a change leads to.

@@ -6,7 +6,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use git_quorum_core::id::{ObjectFormat, Oid};
+use git_quorum_core::id::{Digest, ObjectFormat, Oid};
 use git2::{ErrorCode, ObjectType, Odb, Repository};
 
 use super::commit_cache::CommitCache;
@@ -51,6 +51,8 @@ pub struct Objects {
     has_empty_tree: OnceLock<()>,
     damaged_pack: OnceLock<Option<Damage>>,
     pub(super) remembers_digests: bool,
+    /// The first result of `state_root`, with its commit.
+    pub(super) first_state_root: OnceLock<(Oid, Digest)>,
     pub(super) hashed_blobs: Option<Arc<HashedBlobs>>,
 }
 
@@ -98,6 +100,7 @@ impl Objects {
             has_empty_tree: OnceLock::new(),
             damaged_pack: OnceLock::new(),
             remembers_digests: false,
+            first_state_root: OnceLock::new(),
             hashed_blobs: None,
         })
     }
@@ -120,6 +123,7 @@ impl Objects {
             has_empty_tree: OnceLock::new(),
             damaged_pack: OnceLock::new(),
             remembers_digests: self.remembers_digests,
+            first_state_root: self.first_state_root.clone(),
             hashed_blobs: self.hashed_blobs.clone(),
         }
     }

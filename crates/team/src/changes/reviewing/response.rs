@@ -34,6 +34,19 @@ impl ProposalAnswer {
         Self::with_step(writer, id, |it| next_hint(writer.session(), it, member))
     }
 
+    /// The same for several proposals. Reads their worktrees and rivals only once.
+    pub(super) fn of_each(writer: &Writer, ids: Vec<EntryId>) -> Result<Vec<Answer<Self>>> {
+        let session = writer.session();
+        let origins = Origins::of(session)?;
+        let mut answers = Vec::new();
+        for view in session.views(ids)? {
+            let proposal = origins.label(view);
+            let next = next_hint(session, &proposal, Some(writer.member()));
+            answers.push(Self::about(writer, proposal, next)?);
+        }
+        Ok(answers)
+    }
+
     /// Returns the answer of an action that knows better what follows it.
     pub(crate) fn with_step(
         writer: &Writer,
@@ -41,16 +54,23 @@ impl ProposalAnswer {
         step: impl FnOnce(&ProposalView) -> Option<Hint>,
     ) -> Result<Answer<Self>> {
         let session = writer.session();
-        let view = Self {
-            id,
-            entries: writer.appended().to_vec(),
-            proposal: Origins::of(session)?.label(session.view(id)?),
-        };
-        let next = step(&view.proposal);
-        let mut notes = notes_on_last_word(session, &view.proposal, writer.member());
+        let proposal = Origins::of(session)?.label(session.view(id)?);
+        let next = step(&proposal);
+        Self::about(writer, proposal, next)
+    }
+
+    fn about(writer: &Writer, proposal: ProposalView, next: Option<Hint>) -> Result<Answer<Self>> {
+        let session = writer.session();
+        let id = proposal.id;
+        let mut notes = notes_on_last_word(session, &proposal, writer.member());
         if session.loaded.tally.opinion(writer.member(), id) == Some(Verdict::Approve) {
             notes.extend(own_commit_in(session, id, writer.member())?.map(Note::ToDo));
         }
+        let view = Self {
+            id,
+            entries: writer.appended().to_vec(),
+            proposal,
+        };
         Ok(Answer::yes(view)
             .next(next)
             .notes(session.daily_notes(Some(writer.member())))

@@ -93,11 +93,11 @@ pub fn sign_reviews(
     if !is_pushed {
         writer.finish(&[])?;
     }
-    let mut answers = Vec::new();
-    for review in &all {
-        answers.push(ProposalAnswer::of(writer, review.proposal)?.notes(notes.drain(..)));
-    }
-    Ok(answers)
+    let ids = all.iter().map(|review| review.proposal).collect();
+    let answers = ProposalAnswer::of_each(writer, ids)?.into_iter();
+    Ok(answers
+        .map(|answer| answer.notes(notes.drain(..)))
+        .collect())
 }
 
 impl CheckedReview {

@@ -31,6 +31,12 @@ impl Session {
         ))
     }
 
+    /// The same for several proposals, in their order.
+    pub(crate) fn views(&self, ids: Vec<EntryId>) -> Result<Vec<ProposalView>> {
+        let reader = StatusReader::for_changes(self, ids.iter().copied())?;
+        Ok(views(&reader, ids, usize::MAX)?.shown)
+    }
+
     /// Proposals that are not settled, or that have not landed.
     pub fn open_proposals(&self, limit: usize) -> Result<Bounded<ProposalView>> {
         let reader = StatusReader::for_all(self)?;
