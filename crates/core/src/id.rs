@@ -1,7 +1,6 @@
 //! Object ids, hashes and random bytes. Each kind is a type of its own, so that no function takes
 //! one kind for another. Knows nothing of what is hashed.
 
-use std::cmp::Ordering;
 use std::fmt;
 use std::marker::PhantomData;
 use std::str::FromStr;
@@ -16,29 +15,6 @@ use sha2::{Digest as _, Sha256};
 pub struct IdError(String, &'static str);
 
 /// Decodes lowercase hexadecimal digits that fill the array. Returns `None` for any other text.
-/// The bytes of an id, in lexicographic order.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-struct Bytes<const N: usize>([u8; N]);
-
-impl<const N: usize> Ord for Bytes<N> {
-    /// Most maps have ids as keys. Two ids nearly always differ in their first word, and comparing that
-    /// saves a call of `memcmp`.
-    #[inline]
-    fn cmp(&self, other: &Self) -> Ordering {
-        let word = |bytes: &Self| bytes.0.first_chunk().copied().map(u64::from_be_bytes);
-        word(self)
-            .cmp(&word(other))
-            .then_with(|| self.0.cmp(&other.0))
-    }
-}
-
-impl<const N: usize> PartialOrd for Bytes<N> {
-    #[inline]
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
 fn decode<const N: usize>(text: &str) -> Option<[u8; N]> {
     let mut bytes = [0; N];
     hex::decode_to_slice(text, &mut bytes).ok()?;
@@ -135,25 +111,25 @@ macro_rules! bytes_type {
     ($(#[$doc:meta])* $name:ident, $bytes:literal, $digits:literal) => {
         $(#[$doc])*
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        pub struct $name(Bytes<$bytes>);
+        pub struct $name([u8; $bytes]);
 
         impl $name {
             /// Makes a value of these bytes.
             pub const fn new(bytes: [u8; $bytes]) -> Self {
-                Self(Bytes(bytes))
+                Self(bytes)
             }
 
             /// Returns the bytes.
             pub const fn bytes(&self) -> &[u8; $bytes] {
-                &self.0.0
+                &self.0
             }
 
             fn read_bytes(bytes: &[u8]) -> Option<Self> {
-                bytes.try_into().ok().map(Self::new)
+                bytes.try_into().ok().map(Self)
             }
         }
 
-        as_text!($name, $digits, |text| decode(text).map(Self::new));
+        as_text!($name, $digits, |text| decode(text).map(Self));
     };
 }
 
@@ -224,23 +200,23 @@ impl ObjectFormat {
     /// Returns the id that consists of zeros. It names no object: Git writes it for "no object".
     pub const fn zero(self) -> Oid {
         match self {
-            Self::Sha1 => Oid(Hash::Sha1(Bytes([0; 20]))),
-            Self::Sha256 => Oid(Hash::Sha256(Bytes([0; 32]))),
+            Self::Sha1 => Oid(Hash::Sha1([0; 20])),
+            Self::Sha256 => Oid(Hash::Sha256([0; 32])),
         }
     }
 
     /// Returns the id of the empty tree. It is the tree of every entry.
     pub const fn empty_tree(self) -> Oid {
         match self {
-            Self::Sha1 => Oid(Hash::Sha1(Bytes([
+            Self::Sha1 => Oid(Hash::Sha1([
                 0x4b, 0x82, 0x5d, 0xc6, 0x42, 0xcb, 0x6e, 0xb9, 0xa0, 0x60, 0xe5, 0x4b, 0xf8, 0xd6,
                 0x92, 0x88, 0xfb, 0xee, 0x49, 0x04,
-            ]))),
-            Self::Sha256 => Oid(Hash::Sha256(Bytes([
+            ])),
+            Self::Sha256 => Oid(Hash::Sha256([
                 0x6e, 0xf1, 0x9b, 0x41, 0x22, 0x5c, 0x53, 0x69, 0xf1, 0xc1, 0x04, 0xd4, 0x5d, 0x8d,
                 0x85, 0xef, 0xa9, 0xb0, 0x57, 0xb5, 0x3b, 0x14, 0xb4, 0xb9, 0xb9, 0x39, 0xdd, 0x74,
                 0xde, 0xcc, 0x53, 0x21,
-            ]))),
+            ])),
         }
     }
 }
@@ -261,19 +237,19 @@ pub struct Oid(Hash);
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Hash {
-    Sha1(Bytes<20>),
-    Sha256(Bytes<32>),
+    Sha1([u8; 20]),
+    Sha256([u8; 32]),
 }
 
 impl From<[u8; 20]> for Oid {
     fn from(bytes: [u8; 20]) -> Self {
-        Self(Hash::Sha1(Bytes(bytes)))
+        Self(Hash::Sha1(bytes))
     }
 }
 
 impl From<[u8; 32]> for Oid {
     fn from(bytes: [u8; 32]) -> Self {
-        Self(Hash::Sha256(Bytes(bytes)))
+        Self(Hash::Sha256(bytes))
     }
 }
 
@@ -296,8 +272,8 @@ impl Oid {
     /// Returns the bytes: 20 or 32 of them.
     pub const fn bytes(&self) -> &[u8] {
         match &self.0 {
-            Hash::Sha1(Bytes(bytes)) => bytes,
-            Hash::Sha256(Bytes(bytes)) => bytes,
+            Hash::Sha1(bytes) => bytes,
+            Hash::Sha256(bytes) => bytes,
         }
     }
 
@@ -325,19 +301,19 @@ as_text!(Oid, "40 or 64", |text| {
 impl Digest {
     /// Returns the SHA-256 of `bytes`.
     pub fn of(bytes: &[u8]) -> Self {
-        Self::new(Sha256::digest(bytes).into())
+        Self(Sha256::digest(bytes).into())
     }
 }
 
 impl EntryId {
     /// The id that is sorted before all others.
-    pub(crate) const LOWEST: Self = Self::new([0; 32]);
+    pub(crate) const LOWEST: Self = Self([0; 32]);
     /// The id that is sorted after all others.
-    pub(crate) const HIGHEST: Self = Self::new([0xff; 32]);
+    pub(crate) const HIGHEST: Self = Self([0xff; 32]);
 
     /// Returns the id of the entry that has these signed bytes.
     pub fn of(signed_bytes: &[u8]) -> Self {
-        Self::new(Sha256::digest(signed_bytes).into())
+        Self(Sha256::digest(signed_bytes).into())
     }
 }
 
@@ -360,21 +336,6 @@ mod tests {
                 &good.replacen(|c: char| c.is_ascii_digit(), "z", 1),
             ] {
                 assert!(bad.parse::<Oid>().is_err(), "{bad:?}");
-            }
-        }
-    }
-
-    /// Stored tables are sorted in this order.
-    #[test]
-    fn ids_are_ordered_like_their_bytes() {
-        let with_one_at = |index| std::array::from_fn(|other| u8::from(other == index));
-        let all: Vec<[u8; 32]> = (0..32).map(with_one_at).collect();
-        for left in &all {
-            for right in &all {
-                assert_eq!(
-                    Digest::new(*left).cmp(&Digest::new(*right)),
-                    left.cmp(right)
-                );
             }
         }
     }

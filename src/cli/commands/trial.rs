@@ -133,7 +133,8 @@ pub(crate) fn say_if_no_review_is_needed(
     proposal: EntryId,
     member: Option<&MemberName>,
 ) -> Result<(), Failure> {
-    if let Some(sentence) = why_no_review(session, &session.view(proposal)?, member) {
+    if let Some(sentence) = why_no_review(session, &session.view_without_rivals(proposal)?, member)
+    {
         note_if_possible(sentence);
     }
     Ok(())
