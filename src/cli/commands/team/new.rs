@@ -107,8 +107,8 @@ pub(crate) struct NewArgs {
     /// How many approvals a change needs [default: quorum].
     #[arg(long, value_name = "N|quorum")]
     approvals: Option<Approvals>,
-    /// The format version of the ledger. Programs before 0.9.0 need 3, which has neither --approvals
-    /// nor public stacks [default: 5].
+    /// The format version of the ledger. Version 0.11.0 of the program needs 5, and those before 0.9.0
+    /// need 3, which has neither --approvals nor public stacks [default: 6].
     #[arg(long, value_name = "VERSION", value_parser = parse_version)]
     format: Option<Version>,
     /// Create clones instead of worktrees, for containers.

@@ -50,3 +50,18 @@ fn a_ledger_that_the_server_has_needs_no_bundle() {
     let said = team.her.works("git quorum uninstall --all --yes");
     assert!(!said.contains("kept the"), "{said}");
 }
+
+#[test]
+fn a_ledger_that_the_server_has_lost_gets_a_bundle() {
+    for loss in [
+        "git -C $server for-each-ref --format='delete %(refname)' refs/quorum/ | git -C $server update-ref --stdin",
+        "rm -rf $server",
+    ] {
+        let team = Shared::unlocked(app(), "true");
+        let her = &team.her;
+        her.works("git quorum stop && git quorum sync");
+        her.works(&format!("server=$(git remote get-url origin) && {loss}"));
+        let said = her.works("git quorum uninstall --all --yes");
+        assert!(said.contains("kept the ledger"), "{loss}: {said}");
+    }
+}

@@ -1,7 +1,7 @@
 //! Saves what only the ledger's refs hold, before a clone leaves its team (`ledger-spec/keys.md`,
 //! "Leaving").
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use git_quorum_core::id::Oid;
 use git_quorum_repository::quote::{self, Untrusted};
@@ -64,18 +64,14 @@ fn free_branch(repo: &Repo, wanted: &str) -> Result<String> {
     Ok(name)
 }
 
-/// Writes a bundle of the ledger's refs, unless a remote was seen to have all its entries. Returns a
-/// line about the bundle.
+/// Writes a bundle of the ledger's refs, unless the remote has all its entries. Returns a line about the
+/// bundle.
 pub(super) fn keep_ledger(repo: &Repo, context: &Context) -> Result<Option<String>> {
     let (fetched, own): (BTreeMap<_, _>, BTreeMap<_, _>) = repo
         .list(&["refs/quorum/"])?
         .into_iter()
         .partition(|(name, _)| kind_of(name) == "incoming");
-    let elsewhere = BTreeSet::from_iter(fetched.values());
-    let mut lanes = own
-        .iter()
-        .filter(|(name, _)| kind_of(name).starts_with("lane"));
-    let Some((_, unsent)) = lanes.find(|(_, end)| !elsewhere.contains(end)) else {
+    let Some(unsent) = first_unsent(repo, &own, &fetched)? else {
         return Ok(None);
     };
     let file = context
@@ -89,9 +85,38 @@ pub(super) fn keep_ledger(repo: &Repo, context: &Context) -> Result<Option<Strin
     repo.write_history_bundle(&own, &draft)?;
     std::fs::rename(draft, &file).map_err(|error| Error::file(&file, error))?;
     Ok(Some(format!(
-        "kept the ledger in {}, because no remote has all of it",
+        "kept the ledger in {}, because no remote was found to have all of it",
         quote::path(&file)
     )))
+}
+
+/// Returns the end of a lane, or the genesis, that the remote may lack.
+fn first_unsent(
+    repo: &Repo,
+    own: &BTreeMap<String, Oid>,
+    fetched: &BTreeMap<String, Oid>,
+) -> Result<Option<Oid>> {
+    let present = match repo.ledger_remote()? {
+        // A remote that does not answer may be gone, and she must still be able to leave.
+        Some(remote) => repo.ls_remote(&remote, &["refs/quorum/*"]).unwrap_or_default(),
+        None => BTreeMap::new(),
+    };
+    let objects = repo.objects()?;
+    for (name, end) in own {
+        let is_entry = kind_of(name).starts_with("lane") || kind_of(name) == "genesis";
+        if !is_entry || present.values().any(|value| value == end) {
+            continue;
+        }
+        // Its member has gone on since the last fetch, which found this end there.
+        let has_grown = match present.get(name) {
+            Some(value) => !objects.contains(*value)? && fetched.values().any(|seen| seen == end),
+            None => false,
+        };
+        if !has_grown {
+            return Ok(Some(*end));
+        }
+    }
+    Ok(None)
 }
 
 /// Returns the part of `refs/quorum/LEDGER/KIND/...` that says what the ref is for.
