@@ -16,6 +16,9 @@ pub(crate) use self::absent::{end, findings, offer, release, request_details, re
 #[cfg(feature = "panel")]
 pub(crate) use self::on_forge::{end, findings, offer, release, request_details, reserve};
 
+/// The finding of `doctor` that says whether the forge refuses her own pushes.
+pub(crate) const RESERVED: &str = "reserved";
+
 /// What a reservation cannot keep out.
 pub(crate) const WHAT_REMAINS: &str = "A program under your account can still read the key of the box, or \
                                        change the rule with your token. `git quorum verify` finds what it lands.";

@@ -142,7 +142,7 @@ pub(crate) fn findings(session: &Session, token_file: Option<&Path>) -> Result<V
     let probes = probe(&session.repo, &remote)?;
     let mut findings = vec![
         finding(
-            "reserved",
+            super::RESERVED,
             "the forge refuses this clone's own push under the rule",
             probes.refusal,
         ),

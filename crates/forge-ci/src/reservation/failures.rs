@@ -23,7 +23,7 @@ fn token_advice(address: &Address) -> &'static str {
 
 pub(super) fn no_token(address: &Address) -> Error {
     let message = format!(
-        "This needs your token for {}, which is not kept.",
+        "Reading or changing the rules of {} needs your token, which is not kept.",
         quote::line(&address.web_url())
     );
     Error::new(Code::Usage, message).hint(token_advice(address))

@@ -78,10 +78,7 @@ impl LandedFiles {
             "{} would trust nothing: {why}.",
             quote::line(pattern.as_str())
         );
-        let hint = Hint::after(
-            "correct or drop it, as in",
-            "git quorum charter trust docs/ '*.md'",
-        );
+        let hint = Hint::words("correct that path or leave it out, and run the command again");
         Err(Error::new(Code::BadInput, message).hint(hint))
     }
 }

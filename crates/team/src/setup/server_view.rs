@@ -17,6 +17,9 @@ use crate::session::{Session, usual_remote};
 /// The finding that says that the host has refused a landing.
 pub const LANDING_REFUSED: &str = "landing-refused";
 
+/// The finding about a landing of this clone that the server has accepted.
+pub const LANDING_ACCEPTED: &str = "landing-accepted";
+
 /// How many refs one finding names.
 const REFS_NAMED: usize = 3;
 
@@ -109,7 +112,7 @@ impl ServerView {
         accepted: &[(&str, HostAnswer)],
         is_account: bool,
     ) {
-        let check = "landing-accepted";
+        let check = LANDING_ACCEPTED;
         let start = format!(
             "{} has accepted this clone's landing on {}",
             remote_label(remote),

@@ -6,6 +6,7 @@ use git_quorum_repository::wording::counted;
 use git_quorum_team::setup::server_view::LANDING_REFUSED;
 
 use crate::cli::panel_health::WithPanel;
+use crate::cli::reservation::RESERVED;
 use crate::cli::style::{Role, Text};
 
 /// The finding that says whether the panel can clear changes. It is a part of the verdict.
@@ -24,9 +25,9 @@ pub(super) enum Setting {
     Hosted,
     /// The same, if the clone only lands, and has no hooks.
     LandingAccount,
-    /// A clone that does not know whether its server is a hosted forge.
     /// A clone for whose key the forge reserves the protected refs.
     Reserved,
+    /// A clone that does not know whether its server is a hosted forge.
     UnknownServer,
     NoRemote,
     /// A clone whose panel is on this machine.
@@ -140,7 +141,8 @@ pub(super) fn report(found: &WithPanel<Diagnosis>, setting: Setting, all: bool) 
         .filter(|it| it.check != PANEL_HEALTH)
     {
         let is_fixed_above = problems.iter().any(|it| it.fix == finding.mend);
-        if finding.status == Status::Proven && finding.check == LANDING_REFUSED {
+        if finding.status == Status::Proven && [LANDING_REFUSED, RESERVED].contains(&finding.check)
+        {
             // It is all that a member can learn about the rules of a host.
             lines.push(labelled(Role::Good, "ok:", &finding.found));
         } else if finding.status == Status::Proven {

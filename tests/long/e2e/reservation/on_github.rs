@@ -88,7 +88,9 @@ fn team_new_reserves_branches_and_tags_and_doctor_notices_what_is_lost() {
     assert!(!stage.laptop.can_bypass("main"));
     let tagged = her.sh("git push --no-verify origin main:refs/tags/v0");
     assert!(tagged.err.contains("GH013"), "{}", tagged.err);
-    her.works("git quorum doctor");
+    let report = her.works("git quorum doctor");
+    assert!(report.contains("ok: the forge refuses"), "{report}");
+    assert!(!report.contains("has no gate"), "{report}");
     stage.laptop.assert_token_is_not_kept();
 
     // GitHub deletes a key with the token that made it, and an agent can turn a rule off.

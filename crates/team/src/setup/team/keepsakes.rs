@@ -98,7 +98,9 @@ fn first_unsent(
 ) -> Result<Option<Oid>> {
     let present = match repo.ledger_remote()? {
         // A remote that does not answer may be gone, and she must still be able to leave.
-        Some(remote) => repo.ls_remote(&remote, &["refs/quorum/*"]).unwrap_or_default(),
+        Some(remote) => repo
+            .ls_remote(&remote, &["refs/quorum/*"])
+            .unwrap_or_default(),
         None => BTreeMap::new(),
     };
     let objects = repo.objects()?;
