@@ -266,7 +266,7 @@ const BROKEN_IN_VERSION_3: [(&str, &str); 32] = [
         "True",
     ),
     ("counts or member in charter.overriders", "counts"),
-    (" or overridden)", ")"),
+    (" or overridden or ", " or "),
     ("any(said.member in charter.overriders for", "any(True for"),
     (
         "if at.kind == \"override\" and at.code is None:",
@@ -282,12 +282,15 @@ const BROKEN_IN_VERSION_3: [(&str, &str); 32] = [
 const BROKEN_MERGES: [(&str, &str); 9] = [
     (" or version >= 3 and wanted == later[-1]", ""),
     ("wanted == later[-1]", "wanted in later"),
-    ("later) if is_list else None", "later)"),
+    ("version) if is_list else None", "version)"),
     ("length = max(n for", "length = min(n for"),
     ("a + x + ys[-1] + b", "a + ys[-1] + x + b"),
     (" or not b\"\".join(x).endswith(b\"\\n\")", ""),
-    ("for y in ys for line", "for y in ys[-1:] for line"),
-    ("shared <= {b\"\\n\", b\"\\r\\n\"}", "shared <= {b\"\\n\"}"),
+    (
+        "isdisjoint(y) for y in ys",
+        "isdisjoint(y) for y in ys[-1:]",
+    ),
+    ("set(x) - EMPTY_LINES", "set(x) - {b\"\\n\"}"),
     ("for line in kept):", "for line in []):"),
 ];
 
