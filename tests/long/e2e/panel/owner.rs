@@ -162,7 +162,7 @@ fn only_a_terminal_opens_the_owners_key_and_the_author_signs_for_nobody_else() {
         String::from_utf8(output.stderr).unwrap()
     };
     assert!(refusal(&["approve", &change, "--as", "r1"]).contains("only the panel signs"));
-    assert!(refusal(&["pause", "r1", "--as", "ann"]).contains("does not hold `override`"));
+    assert!(refusal(&["pause", "r1", "--as", "ann"]).contains("ann may not pause a reviewer"));
     assert!(refusal(&["pause", "r1", "--agent"]).contains("No ssh-agent signs for the owner"));
     ann.ok(&["comment", &change, "-m", "pause reviewer: r1"]);
     assert_eq!(owner_needs(&panel), [] as [Value; 0]);
