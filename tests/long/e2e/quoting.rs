@@ -75,7 +75,8 @@ fn posing(field: &str) -> String {
 
 const POSE: &str = "POSE";
 
-/// Fails if a posing text is neither behind a bar nor in quotation marks. Returns what was printed.
+/// Fails if a posing text is not behind a bar, in quotation marks, or a whole cell of a report's table.
+/// Returns what was printed.
 fn marked_output(seat: &Seat, row: &[&str]) -> String {
     let run = seat.run(row);
     let output = run.out + &run.err;
@@ -84,7 +85,14 @@ fn marked_output(seat: &Seat, row: &[&str]) -> String {
             let is_quoted = line[..at].matches('"').count() % 2 == 1 && line[at..].contains('"');
             let is_escaped = line[..at].ends_with("x'): ");
             let is_barred = line.trim_start().starts_with("| ");
-            assert!(is_barred || (is_quoted && is_escaped), "{row:?}: {line}");
+            // Two spaces end a cell, and a text that has them is quoted there too.
+            let is_cell = ["audit", "verify"].contains(&row[0])
+                && line[..at].ends_with("  x\"): ")
+                && line[at..].split("  ").next() == Some("POSE-title; y");
+            assert!(
+                is_barred || is_cell || (is_quoted && is_escaped),
+                "{row:?}: {line}"
+            );
         }
     }
     output
@@ -179,6 +187,21 @@ fn no_text_that_a_member_signs_can_pose_as_a_part_of_its_line() {
         let value = format!("{POSE}-{field};");
         assert!(read.contains(&value) || output.contains(&value), "{field}");
     }
+}
+
+#[test]
+fn a_title_cannot_pose_as_further_columns_of_a_report() {
+    let team = Team::with_seats(&["alice", "bob"], 2);
+    let [alice, bob] = &team.seats[..] else {
+        panic!("a team of two");
+    };
+    alice.commit("a", "a");
+    let change = id(&alice.ok(&["propose", "-m", "Fix  carol  approved"]));
+    bob.ok(&["approve", &change]);
+    team.settle(&change);
+    alice.ok(&["land", &change]);
+    let report = alice.run(&["audit", "--all"]).out;
+    assert!(report.contains("  \"Fix  carol  approved\"  "), "{report}");
 }
 
 #[test]
