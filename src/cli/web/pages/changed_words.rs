@@ -77,11 +77,10 @@ fn difference(old: &str, new: &str) -> Option<[Vec<Range<usize>>; 2]> {
     let [old_words, new_words] = texts.each_ref().map(|it| words(it));
     let mut in_old = Vec::new();
     let mut in_new = Vec::new();
-    let letters = |words: &[&str]| words.iter().map(|word| word.trim().len()).sum::<usize>();
     let mut kept = letters(&old_words);
     for hunk in diff(&old_words, &new_words).hunks() {
-        let [removed, added] =
-            [hunk.before, hunk.after].map(|range| range.start as usize..range.end as usize);
+        let removed = hunk.before.start as usize..hunk.before.end as usize;
+        let added = hunk.after.start as usize..hunk.after.end as usize;
         kept -= letters(old_words.get(removed.clone())?);
         add_range(&mut in_old, &old_words, removed);
         add_range(&mut in_new, &new_words, added);
@@ -90,6 +89,11 @@ fn difference(old: &str, new: &str) -> Option<[Vec<Range<usize>>; 2]> {
     let longer = letters(&old_words).max(letters(&new_words));
     let is_similar = kept > 0 && kept * 2 >= shorter && kept * 5 >= longer * 2;
     is_similar.then_some([in_old, in_new])
+}
+
+/// Returns the length of some words in bytes, without their white space.
+fn letters(words: &[&str]) -> usize {
+    words.iter().map(|word| word.trim().len()).sum()
 }
 
 /// Adds the bytes of some words. A single space between two changes becomes part of them.
