@@ -31,7 +31,8 @@ impl Recipe {
             world,
         };
         app.works(&format!(
-            "sed -i 's|/usr/local/bin/git-quorum|{}|' .git/hooks/* .git/quorum/hooks.config",
+            "sed -i.old 's|/usr/local/bin/git-quorum|{}|' .git/hooks/* .git/quorum/hooks.config &&
+             rm .git/hooks/*.old .git/quorum/hooks.config.old",
             testutils::program()
         ));
         let recorded = fs::read_to_string(released(RELEASE, "recipe.json")).unwrap();

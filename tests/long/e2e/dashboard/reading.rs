@@ -33,7 +33,8 @@ fn propose(sitting: &Sitting, script: &str) -> String {
 fn a_range_stays_on_the_old_side_and_context_comes_in_steps() {
     let mut sitting = Sitting::new();
     land(&sitting, "seq 200 >numbers");
-    let script = "sed -i -e '1i zero' -e '109s/$/a/;110d;112s/$/a/;113s/$/a/;150s/$/ /' numbers";
+    let script =
+        "(echo zero; seq 200 | sed '109s/$/a/;110d;112s/$/a/;113s/$/a/;150s/$/ /') >numbers";
     let change = propose(&sitting, script);
     sitting.open(&change);
     sitting.tab.keys("b");
@@ -81,7 +82,7 @@ fn a_range_stays_on_the_old_side_and_context_comes_in_steps() {
 fn pictures_line_endings_the_last_file_and_the_filter() {
     let mut sitting = Sitting::new();
     land(&sitting, "seq 3 >ends && printf 'PNG\\0a' >old.png");
-    let script = "sed -i 's/$/\\r/' ends && git mv old.png moved.png && printf 'GIF\\0b' >new.gif && touch zero";
+    let script = "printf '%s\\r\\n' 1 2 3 >ends && git mv old.png moved.png && printf 'GIF\\0b' >new.gif && touch zero";
     let change = propose(&sitting, script);
     sitting.open(&change);
     let page = sitting.tab.text();

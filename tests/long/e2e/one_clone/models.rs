@@ -315,7 +315,7 @@ fn an_edit_of_its_settings_runs_nothing_until_it_is_confirmed() {
         .script("other.sh", &format!("touch {}", mark.display()));
     office
         .her
-        .works("sed -i s/review.sh/other.sh/ \"$(git config quorum.reviewers)\"");
+        .works("sed -i.old s/review.sh/other.sh/ \"$(git config quorum.reviewers)\"");
     let (_, change) = office.offer("task", "fine\n");
     office.comes_to_her(&change);
     let told = office.her.works("git quorum status 2>&1");

@@ -8,7 +8,8 @@ use super::{Shared, offer};
 /// Edits a line of the file `n` under one title, and proposes that.
 fn fix_typo(agent: &Seat, line: usize) -> String {
     agent.works(&format!(
-        "sed -i '{line}s/$/!/' n && git commit -qam 'Fix a typo' --date '@{line}00000000'"
+        "sed -i.old '{line}s/$/!/' n && rm n.old &&
+         git commit -qam 'Fix a typo' --date '@{line}00000000'"
     ));
     id(&agent.ok(&["propose"]))
 }
