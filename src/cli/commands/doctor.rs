@@ -12,7 +12,7 @@ use git_quorum_gate::doctor::{Diagnosis, RepositoryKind, Status};
 use git_quorum_repository::hint::Hint;
 use git_quorum_team::session::identity::note_on_owner_keys;
 use git_quorum_team::setup::doctor::{conclude, doctor, is_landing_account};
-use git_quorum_team::setup::server_view::{LANDING_ACCEPTED, ServerKind, ServerView};
+use git_quorum_team::setup::server_view::{ServerKind, ServerView};
 use git_quorum_team::{Code, Error, Session};
 use serde_json::json;
 
@@ -115,10 +115,6 @@ pub(crate) fn run(args: DoctorArgs) -> CommandResult {
             let of_reservation = reservation::findings(&session, args.token_file.as_deref())?;
             if !of_reservation.is_empty() {
                 setting = Setting::Reserved;
-                // That was the key of the box, and says nothing about her own pushes.
-                diagnosis
-                    .findings
-                    .retain(|finding| finding.check != LANDING_ACCEPTED);
             }
             diagnosis.findings.extend(of_reservation);
         }

@@ -4,7 +4,7 @@ use git_quorum_core::charter::RefName;
 use git_quorum_forge_types::GitAddress;
 use git_quorum_gate::doctor::{Finding, Status, Weight};
 use git_quorum_repository::quote;
-use git_quorum_repository::repo::remote_label;
+use git_quorum_repository::repo::{LANDING_KEY, remote_label};
 use git_quorum_repository::store::has_gate;
 
 use super::doctor::is_landing_account;
@@ -18,7 +18,7 @@ use crate::session::{Session, usual_remote};
 pub const LANDING_REFUSED: &str = "landing-refused";
 
 /// The finding about a landing of this clone that the server has accepted.
-pub const LANDING_ACCEPTED: &str = "landing-accepted";
+const LANDING_ACCEPTED: &str = "landing-accepted";
 
 /// How many refs one finding names.
 const REFS_NAMED: usize = 3;
@@ -49,7 +49,8 @@ impl ServerView {
         };
         let is_account = is_landing_account(repo)?;
         let address = repo.fetch_address(&remote)?;
-        let kind = if is_account || repo.is_on(LANDING_ACCOUNT_KEY)? {
+        let has_landing_key = repo.config(LANDING_KEY)?.is_some();
+        let kind = if is_account || has_landing_key || repo.is_on(LANDING_ACCOUNT_KEY)? {
             ServerKind::Hosted
         } else if GitAddress::parse(&address).local_path().is_some() {
             ServerKind::Own
@@ -67,7 +68,8 @@ impl ServerView {
         if !refused.is_empty() {
             view.add_refusals(session, &remote, &answers, &refused)?;
         }
-        if !accepted.is_empty() {
+        // What the host accepts from that key says nothing about the user's own pushes.
+        if !accepted.is_empty() && !has_landing_key {
             view.add_acceptances(session, &remote, &accepted, is_account);
         }
         Ok(Some(view))
