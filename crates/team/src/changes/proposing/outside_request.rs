@@ -58,20 +58,15 @@ fn fetch_head(session: &Session, remote: &str, number: u64) -> Result<(Oid, &'st
     let forms = FORMS.map(|(place, reference)| (format!("{place}/{number}/head"), reference));
     let names = forms.each_ref().map(|(name, _)| name.as_str());
     let listed = session.repo.ls_remote(remote, &names)?;
-    let mut found = forms
-        .iter()
-        .filter_map(|(name, reference)| Some((name, listed.get(name)?, *reference)));
-    let Some((name, head, reference)) = found.next() else {
-        let message = format!("{} has no pull request {number}.", quote::line(remote));
-        return Err(
-            Error::new(Code::NotFound, message).hint("take the number from the request's page")
-        );
-    };
-    session.repo.fetch(
-        remote,
-        &[format!("+{name}:refs/worktree/git-quorum-request")],
-    )?;
-    Ok((*head, reference))
+    for (name, reference) in &forms {
+        if let Some(head) = listed.get(name) {
+            let refspec = format!("+{name}:refs/worktree/git-quorum-request");
+            session.repo.fetch(remote, &[refspec])?;
+            return Ok((*head, reference));
+        }
+    }
+    let message = format!("{} has no pull request {number}.", quote::line(remote));
+    Err(Error::new(Code::NotFound, message).hint("take the number from the request's page"))
 }
 
 fn earlier_change(session: &Session, number: u64) -> Option<EntryId> {

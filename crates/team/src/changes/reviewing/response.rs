@@ -34,15 +34,16 @@ impl ProposalAnswer {
         Self::with_step(writer, id, |it| next_hint(writer.session(), it, member))
     }
 
-    /// The same for several proposals. Reads their worktrees and rivals only once.
+    /// The same for several proposals. Reads what they share only once.
     pub(super) fn of_each(writer: &Writer, ids: Vec<EntryId>) -> Result<Vec<Answer<Self>>> {
         let session = writer.session();
         let origins = Origins::of(session)?;
+        let daily_notes = session.daily_notes(Some(writer.member()));
         let mut answers = Vec::new();
         for view in session.views(ids)? {
             let proposal = origins.label(view);
             let next = next_hint(session, &proposal, Some(writer.member()));
-            answers.push(Self::about(writer, proposal, next)?);
+            answers.push(Self::about(writer, proposal, next, daily_notes.clone())?);
         }
         Ok(answers)
     }
@@ -56,10 +57,16 @@ impl ProposalAnswer {
         let session = writer.session();
         let proposal = Origins::of(session)?.label(session.view(id)?);
         let next = step(&proposal);
-        Self::about(writer, proposal, next)
+        let daily_notes = session.daily_notes(Some(writer.member()));
+        Self::about(writer, proposal, next, daily_notes)
     }
 
-    fn about(writer: &Writer, proposal: ProposalView, next: Option<Hint>) -> Result<Answer<Self>> {
+    fn about(
+        writer: &Writer,
+        proposal: ProposalView,
+        next: Option<Hint>,
+        daily_notes: Vec<Note>,
+    ) -> Result<Answer<Self>> {
         let session = writer.session();
         let id = proposal.id;
         let mut notes = notes_on_last_word(session, &proposal, writer.member());
@@ -71,9 +78,6 @@ impl ProposalAnswer {
             entries: writer.appended().to_vec(),
             proposal,
         };
-        Ok(Answer::yes(view)
-            .next(next)
-            .notes(session.daily_notes(Some(writer.member())))
-            .notes(notes))
+        Ok(Answer::yes(view).next(next).notes(daily_notes).notes(notes))
     }
 }
