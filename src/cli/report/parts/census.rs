@@ -88,10 +88,17 @@ impl<'a> Census<'a> {
         } else {
             self.share(approved)
         };
-        if self.records().any(|it| it.approval_rule.is_some()) {
-            return format!("the required members approved {share} on {place}");
-        }
-        format!("a quorum approved {share} on {place}")
+        let who = if self.records().any(|it| it.approval_rule.is_some()) {
+            "the required members"
+        } else {
+            "a quorum"
+        };
+        // Without these words, a trusted change would read like a gap.
+        let rest = match self.on(EventKind::Trusted).len() {
+            0 => String::new(),
+            trusted => format!(", and {trusted} needed no approval"),
+        };
+        format!("{who} approved {share} on {place}{rest}")
     }
 
     /// Accounts for each change that [`Self::approvals`] does not count.
