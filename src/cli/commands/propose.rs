@@ -48,6 +48,9 @@ const FILES_NAMED: usize = 3;
 /// How long `--wait` waits before it explains why nothing happens.
 const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 
+const ONE_LONG_WAIT: &str =
+    "Only a person is missing, which can take hours. To wait that long, add --timeout 3600.";
+
 /// Propose a commit for a protected branch.
 ///
 /// The command signs the proposal, approves it, and pushes it. Undecided commits of another member
@@ -432,10 +435,14 @@ fn run_and_wait(
     let feedback = answer.view.feedback.clone();
     if answer.view.progress.stage == Stage::Pending {
         repair = repair.or(feedback::reply_step(&feedback));
-        if let Some(agent) = &writing.0.coding_agent
-            && answer.view.progress.awaits_only_people
-        {
-            answer.next = Some(step_while_people_decide(repo, agent, answer.next.as_ref()));
+        if answer.view.progress.awaits_only_people {
+            match &writing.0.coding_agent {
+                Some(agent) => {
+                    answer.next = Some(step_while_people_decide(repo, agent, answer.next.as_ref()));
+                }
+                // A script may follow the step, and must not hang for an hour.
+                None => answer.notes.push(Note::ToDo(ONE_LONG_WAIT.to_owned())),
+            }
         }
     }
     let result = reply(

@@ -30,7 +30,8 @@ fn a_proposal_is_made_anew_after_a_withdrawal_and_under_another_title() {
     assert_eq!(propose("first"), (first.clone(), true));
     let (other, existing) = propose("another title");
     assert!(!existing && other != first);
-    alice.ok(&["withdraw", &first]);
+    assert_eq!(alice.state(&first), "withdrawn");
+    alice.ok(&["withdraw", &other]);
     let (again, existing) = propose("first");
     assert!(!existing && again != first);
     assert_eq!(alice.state(&again), "open");

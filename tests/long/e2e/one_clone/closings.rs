@@ -105,6 +105,22 @@ fn the_offered_command_keeps_the_levels_below_and_above_a_closed_one() {
 }
 
 #[test]
+fn a_change_that_is_revived_as_it_was_waits_for_her_and_not_for_a_fix() {
+    let clone = OneClone::new();
+    let (agent, _) = closed(&clone);
+    clone.work();
+    let revived = id(&agent.ok(&["propose", "--revive"]));
+    clone.work();
+    let waited = agent.run(&WAIT);
+    assert_eq!(waited.code, 8, "{waited:?}");
+    assert!(printed(&waited).contains("--timeout 3600"), "{waited:?}");
+    assert_eq!(clone.ann(&["next"])["tasks"][0]["id"], revived);
+
+    clone.ann(&["reject", &revived, "-m", "Only the first commit."]);
+    assert_eq!(agent.run(&WAIT).code, 6);
+}
+
+#[test]
 fn revived_edits_are_shown_whole_and_can_be_revised_and_land() {
     let clone = OneClone::new();
     let (agent, change) = closed(&clone);

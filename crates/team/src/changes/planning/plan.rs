@@ -574,7 +574,7 @@ impl<'a> Planner<'a> {
             Title::Same => {
                 health.is_caught_up || (health.is_criticised && health.needs_new_proposal)
             }
-            Title::New => false,
+            Title::New => place.change.role == Role::Current && health.needs_new_proposal,
         };
         if stacks && !is_meant {
             // The same commit in the same words gives the same proposal.
