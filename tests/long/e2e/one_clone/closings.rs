@@ -114,7 +114,8 @@ fn a_change_that_is_revived_as_it_was_waits_for_her_and_not_for_a_fix() {
     let waited = agent.run(&WAIT);
     assert_eq!(waited.code, 8, "{waited:?}");
     assert!(printed(&waited).contains("--timeout 3600"), "{waited:?}");
-    assert_eq!(clone.ann(&["next"])["tasks"][0]["id"], revived);
+    let tasks = &clone.ann(&["next"])["tasks"]["shown"];
+    assert_eq!(tasks[0]["change_id"], revived);
 
     clone.ann(&["reject", &revived, "-m", "Only the first commit."]);
     assert_eq!(agent.run(&WAIT).code, 6);

@@ -84,7 +84,8 @@ fn a_change_of_the_docs_lands_without_her_and_no_report_calls_it_approved() {
         .works("git quorum why docs/b.md && git quorum verify --backed; git quorum audit");
     for words in [
         "(trusted paths, so no person was needed)",
-        "the required members approved 2 of 3 changes on main, and 1 needed no approval",
+        "the required members approved 2 of 3 changes",
+        "), and 1 needed no approval.",
         "For 1 of 3 changes, the rules required no approval",
         "A person other than the author approved 2 of 3 changes",
         "Rules weakened",
