@@ -122,6 +122,8 @@ fn sees_each_edit(name: &str) {
         project,
         project.shared.as_ref().map(|it| &catalog.shared[it]),
     );
+    // Some tools print other words in each run, which looks like a service if any port listens.
+    solo.works("git config quorum.testsNeedService false");
     solo.start(&[PANEL[0], "--check=sh check.sh job"]);
     let logs = solo.panel().join("logs");
     let mut numbers = vec!["101"; project.inputs.len()];
