@@ -35,7 +35,21 @@ fn a_proposal_is_made_anew_after_a_withdrawal_and_under_another_title() {
     let (again, existing) = propose("first");
     assert!(!existing && again != first);
     assert_eq!(alice.state(&again), "open");
-    assert_eq!(propose("first"), (again, true));
+    assert_eq!(propose("first"), (again.clone(), true));
+    alice.ok(&["propose", "--new", "-m", "a rival"]);
+    assert_eq!(alice.state(&again), "open");
+}
+
+#[test]
+fn another_title_for_the_lower_part_of_a_branch_revises_its_change() {
+    let team = Team::with_seats(&FOUR, 1);
+    let alice = &team.seats[0];
+    let lower = alice.propose("lower");
+    alice.commit("upper", "upper\n");
+    alice.ok(&["propose"]);
+    let revised = alice.ok(&["propose", "HEAD~", "-m", "better"]);
+    assert_eq!(revised["proposal"]["title"], "better");
+    assert_eq!(alice.state(&lower), "withdrawn");
 }
 
 #[test]

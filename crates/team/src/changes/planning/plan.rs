@@ -103,6 +103,8 @@ pub(crate) struct Health {
     pub is_caught_up: bool,
     /// Whether the request needs a new proposal even of the same commits.
     pub needs_new_proposal: bool,
+    /// Whether the request only gives it another title.
+    pub is_retitled: bool,
     /// Whether it conflicts, and a panel may have a queue for that.
     pub needs_turn: bool,
 }
@@ -566,7 +568,9 @@ impl<'a> Planner<'a> {
                 _ => Action::Revise(id),
             };
         }
-        if levels.split_last().is_some_and(|it| has_revision(it.1)) {
+        if (stacks && health.is_retitled)
+            || levels.split_last().is_some_and(|it| has_revision(it.1))
+        {
             return Action::Revise(id);
         }
         let is_meant = match title {
@@ -574,7 +578,7 @@ impl<'a> Planner<'a> {
             Title::Same => {
                 health.is_caught_up || (health.is_criticised && health.needs_new_proposal)
             }
-            Title::New => place.change.role == Role::Current && health.needs_new_proposal,
+            Title::New => false,
         };
         if stacks && !is_meant {
             // The same commit in the same words gives the same proposal.

@@ -113,15 +113,10 @@ impl Survey<'_> {
     fn asks_for_more(&self, view: &ProposalView, top: Top) -> Result<bool> {
         let session = self.session;
         let request = self.request;
-        let is_single = self.commits.len() == 1;
-        let takes_title = match top {
-            // A panel keeps the subject of a single commit.
-            Top::Stacks => !(is_single && session.is_author_of_panel()),
-            // A script that repeats `--wait` must not get new reviews for other words.
-            _ => !is_single && view.rejections.is_empty(),
-        };
-        let corrects_title =
-            takes_title && view.state.is_open() && self.title_for(view) == Title::New;
+        let corrects_title = view.state.is_open()
+            && self.commits.len() > 1
+            && view.rejections.is_empty()
+            && self.title_for(view) == Title::New;
         let ends_wait_in_stack = match &view.status.stack {
             Some(stack) => request.keep_commits || (request.revives && stack.obstacle.is_some()),
             None => false,
