@@ -140,6 +140,8 @@ fn release_clone(site: &Site<'_>, ledger: EntryId) -> Result<Option<Note>> {
     )];
     require_key_or_word(site, (&panel, charter), "remove the panel", &plan)?;
     announce(site, &session, EventKind::Removing, plan.concat())?;
+    // The service may still move the branch, so only a value from before the fetch is sure to arrive.
+    let landed = session.repo.read(&branch)?;
     if has_home && find_ledgers(site.repo)?.contains(&ledger) {
         // By its path, because the service may be down.
         let path = git_quorum_team::error::path_setting(&panel.repository())?;
@@ -147,7 +149,6 @@ fn release_clone(site: &Site<'_>, ledger: EntryId) -> Result<Option<Note>> {
         site.repo.fetch(&path, std::slice::from_ref(&branch))?;
     }
     detach(site.repo, &branch)?;
-    let landed = session.repo.read(&branch)?;
     if has_home && let Some(commit) = landed {
         // If her work is in the way, the branch stays where it is.
         let _ = site.repo.fast_forward(&branch, commit)?;
@@ -159,7 +160,8 @@ fn release_clone(site: &Site<'_>, ledger: EntryId) -> Result<Option<Note>> {
         ))));
     }
     // A file that cannot be read must not stop the removal.
-    let is_behind = matches!(MirrorState::read(&panel.0), Ok(Some(it)) if it.mirrored != landed);
+    let latest = session.repo.read(&branch)?;
+    let is_behind = matches!(MirrorState::read(&panel.0), Ok(Some(it)) if it.mirrored != latest);
     let warning = format!("The forge may lack the last landing. Push {short} there yourself.");
     Ok(is_behind.then_some(Note::Install(warning)))
 }
