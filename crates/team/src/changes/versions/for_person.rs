@@ -5,8 +5,8 @@ use git_quorum_core::id::EntryId;
 
 use crate::design::{is_for_programs, lacks_answer_of_person};
 
-/// The same as [`kind_for_person`], without a clone. `accepts_move` is whether the proposal accepts
-/// a move of its ref that nobody decided.
+/// Returns what a proposal is if only a person may judge it. `accepts_move` is whether it accepts a
+/// move of its ref that nobody decided.
 pub fn kind_for_person_in(tally: &Tally, id: EntryId, accepts_move: bool) -> Option<&'static str> {
     let Some(change) = tally.ref_change(id) else {
         if tally.proposal(id)?.slot.subject.is_charter() {
