@@ -105,6 +105,17 @@ fn one_commit_on_the_decided_value_and_kept_commits_land_as_they_are() {
 }
 
 #[test]
+fn a_kept_commit_keeps_its_subject_and_its_change_under_another_title() {
+    let team = alone();
+    let alice = &team.seats[0];
+    alice.commit("a", "a");
+    let first = id(&alice.ok(&["propose", "--no-approve"]));
+    let again = alice.ok(&["propose", "--no-approve", "--keep-commits", "-m", "Other"]);
+    assert_eq!(id(&again), first);
+    assert_eq!(alice.state(&first), "open");
+}
+
+#[test]
 fn another_title_replaces_a_subject_and_her_hook_sees_it() {
     let team = alone();
     let alice = &team.seats[0];

@@ -36,8 +36,20 @@ fn a_proposal_is_made_anew_after_a_withdrawal_and_under_another_title() {
     assert!(!existing && again != first);
     assert_eq!(alice.state(&again), "open");
     assert_eq!(propose("first"), (again.clone(), true));
-    alice.ok(&["propose", "--new", "-m", "a rival"]);
+    let rival = id(&alice.ok(&["propose", "--new", "-m", "a rival"]));
+    assert_ne!(rival, again);
+    assert_eq!(alice.state(&rival), "open");
     assert_eq!(alice.state(&again), "open");
+}
+
+#[test]
+fn another_title_revises_a_kept_commit_that_lands_as_it_is() {
+    let team = Team::with_seats(&FOUR, 1);
+    let alice = &team.seats[0];
+    let first = alice.propose("first");
+    let revised = alice.ok(&["propose", "--keep-commits", "-m", "better"]);
+    assert_eq!(revised["proposal"]["title"], "better");
+    assert_eq!(alice.state(&first), "withdrawn");
 }
 
 #[test]

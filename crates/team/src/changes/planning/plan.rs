@@ -568,9 +568,7 @@ impl<'a> Planner<'a> {
                 _ => Action::Revise(id),
             };
         }
-        if (stacks && health.is_retitled)
-            || levels.split_last().is_some_and(|it| has_revision(it.1))
-        {
+        if health.is_retitled || levels.split_last().is_some_and(|it| has_revision(it.1)) {
             return Action::Revise(id);
         }
         let is_meant = match title {

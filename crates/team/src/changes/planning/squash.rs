@@ -2,7 +2,7 @@
 //!
 //! The commit depends on no clock and no setting, so the same command makes the same commit.
 
-use git_quorum_core::charter::MemberName;
+use git_quorum_core::charter::{History, MemberName};
 use git_quorum_core::id::Oid;
 use git_quorum_core::ledger::limits;
 use git_quorum_repository::repo::objects::history::CommitText;
@@ -190,4 +190,13 @@ pub(crate) fn title_of(commit: &CommitText) -> String {
         limits::TITLE_BYTES
     };
     start_of(subject.replace(char::is_control, " ").trim(), most)
+}
+
+/// Returns whether a change of one commit has that commit's subject, whatever title its author gives.
+pub(crate) fn keeps_only_subject(session: &Session, keeps_commits: bool) -> Result<bool> {
+    Ok(session.is_author_of_panel() || (keeps_commits && is_linear(session)?))
+}
+
+pub(crate) fn is_linear(session: &Session) -> Result<bool> {
+    Ok(session.charter()?.1.policy().history == History::Linear)
 }

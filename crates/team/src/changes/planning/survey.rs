@@ -458,7 +458,6 @@ impl<'a> Survey<'a> {
                 record.is_some_and(|it| matches!(it.stage, Stage::Failed(_)))
             }
         };
-        let has_lost_lower = withdrawn_below(&session.loaded.tally, view.change_id).is_some();
         Ok(Health {
             cannot_land: is_stuck || status.waits_for_author() || is_stopped(session, view),
             is_criticised: !view.rejections.is_empty()
@@ -466,22 +465,12 @@ impl<'a> Survey<'a> {
                     status.blocker(),
                     Some(Blocker::Objection | Blocker::FailedCheck)
                 ),
-            has_lost_lower,
+            has_lost_lower: withdrawn_below(&session.loaded.tally, view.change_id).is_some(),
             is_caught_up: self.has_caught_up(view)?,
             needs_new_proposal: false,
-            is_retitled: !has_lost_lower && self.asks_for_other_title(view),
+            is_retitled: false,
             needs_turn: status.needs_turn(),
         })
-    }
-
-    /// Returns whether an open change of this branch would get another title.
-    fn asks_for_other_title(&self, view: &ProposalView) -> bool {
-        let keeps_subject = self.commits.len() == 1 && self.session.is_author_of_panel();
-        self.title_for(view) == Title::New
-            && !self.request.is_new
-            && !keeps_subject
-            && view.state.is_open()
-            && self.proposed_here.contains(&view.change_id)
     }
 
     fn is_on_other_branch(&self, commits: &ChangeCommits) -> Result<bool> {

@@ -9,9 +9,9 @@ use crate::Result;
 use crate::changes::planning::branch::Branch;
 use crate::changes::planning::change_commits::{ChangeCommits, StandIns};
 use crate::changes::planning::copies::has_failure;
-use crate::changes::planning::plan::{Level, Plan, Role, Title, Top, plan};
+use crate::changes::planning::plan::{Change, Level, Plan, Role, Title, Top, plan};
 use crate::changes::planning::propose_request::Target;
-use crate::changes::planning::squash::title_of;
+use crate::changes::planning::squash::{keeps_only_subject, title_of};
 use crate::changes::planning::survey::{Findings, Survey};
 use crate::changes::refs::known_queue::ask_for_queue;
 use crate::changes::standing::proposal::ProposalView;
@@ -49,6 +49,7 @@ impl Survey<'_> {
             if change.role.is_own() && change.traces.end == Some(tip) {
                 let view = self.session.change_view(change.id)?;
                 change.health.needs_new_proposal = self.asks_for_more(&view, top)?;
+                change.health.is_retitled = self.corrects_title(change, &view, top)?;
             }
         }
         self.check_has_own_work(&findings)?;
@@ -109,14 +110,28 @@ impl Survey<'_> {
         Ok(top)
     }
 
+    /// Returns whether a change that has every commit of the branch is revised for its title alone.
+    fn corrects_title(&self, change: &Change, view: &ProposalView, top: Top) -> Result<bool> {
+        if change.title != Title::New || !view.state.is_open() {
+            return Ok(false);
+        }
+        let is_one_commit = self.commits.len() == 1;
+        // A script that repeats `--wait` must not answer a rejection with other words.
+        if top == Top::Revises {
+            return Ok(!is_one_commit && view.rejections.is_empty());
+        }
+        if is_one_commit && keeps_only_subject(self.session, self.request.keep_commits)? {
+            return Ok(false);
+        }
+        Ok(!self.request.is_new
+            && !change.health.has_lost_lower
+            && self.proposed_here.contains(&view.change_id))
+    }
+
     /// Returns whether a change that has every commit of the branch needs a new proposal all the same.
     fn asks_for_more(&self, view: &ProposalView, top: Top) -> Result<bool> {
         let session = self.session;
         let request = self.request;
-        let corrects_title = view.state.is_open()
-            && self.commits.len() > 1
-            && view.rejections.is_empty()
-            && self.title_for(view) == Title::New;
         let ends_wait_in_stack = match &view.status.stack {
             Some(stack) => request.keep_commits || (request.revives && stack.obstacle.is_some()),
             None => false,
@@ -130,8 +145,7 @@ impl Survey<'_> {
             }
             _ => false,
         };
-        Ok(corrects_title
-            || corrects_text
+        Ok(corrects_text
             || ends_wait_in_stack
             || view.status.is_outdated()
             || (self.has_caught_up(view)? && has_failure(session, view)))

@@ -1,6 +1,6 @@
 //! Finds the value that `propose` asks for, and signs the proposal.
 
-use git_quorum_core::charter::{History, RefName};
+use git_quorum_core::charter::RefName;
 use git_quorum_core::consensus::{Slot, State, Subject};
 use git_quorum_core::id::{EntryId, Oid};
 use git_quorum_core::ledger::limits;
@@ -25,7 +25,7 @@ use crate::changes::hazards::credentials::AddedCredentials;
 use crate::changes::planning::branch::Branch;
 use crate::changes::planning::needed_rebase::check_not_swallowed;
 use crate::changes::planning::propose_request::Target;
-use crate::changes::planning::squash::Squash;
+use crate::changes::planning::squash::{Squash, is_linear, keeps_only_subject};
 use crate::changes::refs::known_queue::ask_for_queue;
 use crate::changes::refs::renewable::NextMove;
 use crate::changes::reviewing::review::review;
@@ -483,7 +483,7 @@ impl Order<'_> {
         let wanted = &mut ready.wanted;
         let description = self.intent.description.as_deref();
         // Where a single commit keeps its subject, its cherry-pick must get the same one.
-        if (self.keep_commits || session.is_author_of_panel())
+        if keeps_only_subject(session, self.keep_commits)?
             && let Some(subject) = squash.only_subject()
         {
             wanted.title = subject;
@@ -573,10 +573,6 @@ impl Order<'_> {
         }
         Ok(None)
     }
-}
-
-fn is_linear(session: &Session) -> Result<bool> {
-    Ok(session.charter()?.1.policy().history == History::Linear)
 }
 
 /// Returns the options with which an author keeps her commits.
