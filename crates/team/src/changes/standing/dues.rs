@@ -13,7 +13,6 @@ use crate::change_step::ChangeStep;
 use crate::changes::checks::no_result::could_not_check;
 use crate::changes::versions::open::is_pending;
 use crate::changes::versions::proposal_state::ProposalState;
-use crate::changes::versions::request_versions::{CLOSING_LABEL, rejections_of_version};
 use crate::changes::versions::stacks::{has_closed_review, is_stopped_below};
 
 /// Asks the author for a revision if a check cannot pass, or if a member rejects the change.
@@ -23,8 +22,7 @@ pub(super) fn add_rejection_or_failure(
     proposal: &Proposal,
     report: &ProposalReport,
 ) -> Option<Standing> {
-    let is_rejected =
-        status.record_objections(tally, report) && !is_revived(status, tally, proposal.id);
+    let is_rejected = status.record_objections(tally, report);
     // The failure comes first, because no approval and no overruling gets a change past it.
     let standing = if tally.version_that_cannot_pass(proposal.id).is_some() {
         Standing::FailedCheck { is_retried: false }
@@ -38,17 +36,6 @@ pub(super) fn add_rejection_or_failure(
         status.ask([proposal.author.clone()], &Duty::Revise);
     }
     Some(standing)
-}
-
-/// Returns whether only the closing of an earlier proposal stands against a change. Its member has
-/// asked for the edits again, so their author has nothing to revise.
-fn is_revived(status: &Status, tally: &Tally, id: EntryId) -> bool {
-    let objections = &status.objections;
-    !objections.is_empty()
-        && objections
-            .iter()
-            .all(|objection| objection.reason.starts_with(CLOSING_LABEL))
-        && rejections_of_version(tally, id).is_empty()
 }
 
 /// Adds what a change needs that can still be decided, as it is or carried over.

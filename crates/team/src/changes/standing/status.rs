@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use git_quorum_core::charter::MemberName;
-use git_quorum_core::consensus::{ConditionKind, Need, Opinion, Proposal, ProposalReport, Tally};
+use git_quorum_core::consensus::{
+    ConditionKind, Need, Objection, Opinion, Proposal, ProposalReport, Tally,
+};
 use git_quorum_core::id::EntryId;
 use git_quorum_core::ledger::Verdict;
 use git_quorum_repository::store::charter_in_force;
@@ -24,6 +26,7 @@ use crate::changes::messages::relayed::Relayed;
 use crate::changes::refs::conflict_queue::{Ahead, ConflictQueue, QueuePlace};
 use crate::changes::versions::model_reviews::is_rejected_by_model;
 pub use crate::changes::versions::proposal_state::ProposalState;
+use crate::changes::versions::request_versions::closings_of_version;
 use crate::changes::workspace::deliveries::Reached;
 
 /// Where a change stands.
@@ -478,10 +481,19 @@ pub(super) fn is_rejected(tally: &Tally, report: &ProposalReport) -> bool {
         let objections = tally.objections(id);
         return objections
             .iter()
-            .any(|objection| objection.is_about_this_change);
+            .any(|objection| objection.is_about_this_change && !is_revived(tally, id, objection));
     }
     // With all approvals a change goes on, whoever else rejects it.
     rejecters.iter().any(|member| !is_removed(tally, member))
         && tally.overriders(report.charter, id).is_empty()
         && !tally.is_reviewed(id)
+}
+
+/// Returns whether an objection is only the closing of an earlier proposal. Its member has asked for
+/// the edits again, so their author has nothing to revise.
+fn is_revived(tally: &Tally, id: EntryId, objection: &Objection) -> bool {
+    objection.rejected != tally.first_version(id)
+        && closings_of_version(tally, objection.rejected)
+            .iter()
+            .any(|closing| closing.entry.member == objection.member)
 }
