@@ -48,8 +48,8 @@ const FILES_NAMED: usize = 3;
 /// How long `--wait` waits before it explains why nothing happens.
 const EXPLAIN_AFTER: Duration = Duration::from_secs(10);
 
-const ONE_LONG_WAIT: &str =
-    "Only a person is missing, which can take hours. To wait that long, add --timeout 3600.";
+/// The option with which a wait outlasts a person's absence.
+const LONG_WAIT: &str = "--timeout 3600";
 
 /// Propose a commit for a protected branch.
 ///
@@ -441,7 +441,9 @@ fn run_and_wait(
                     answer.next = Some(step_while_people_decide(repo, agent, answer.next.as_ref()));
                 }
                 // A script may follow the step, and must not hang for an hour.
-                None => answer.notes.push(Note::ToDo(ONE_LONG_WAIT.to_owned())),
+                None => answer.notes.push(Note::ToDo(format!(
+                    "Only a person is missing, which can take hours. To wait that long, add {LONG_WAIT}."
+                ))),
             }
         }
     }
@@ -469,8 +471,8 @@ fn step_while_people_decide(repo: &Repo, agent: &Agent, usual: Option<&Hint>) ->
     let words =
         "tell your user that this change waits for a person, and then keep one long wait running";
     match usual.and_then(|hint| hint.command.as_ref()) {
-        Some(command) => Hint::after(words, format!("{command} --timeout 3600")),
-        None => Hint::words(format!("{words}: the same command, with --timeout 3600")),
+        Some(command) => Hint::after(words, format!("{command} {LONG_WAIT}")),
+        None => Hint::words(format!("{words}: the same command, with {LONG_WAIT}")),
     }
 }
 

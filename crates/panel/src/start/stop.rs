@@ -159,8 +159,8 @@ fn release_clone(site: &Site<'_>, ledger: EntryId) -> Result<Option<Note>> {
              merged. Also revoke the panel's token there."
         ))));
     }
-    // A file that cannot be read must not stop the removal.
     let latest = session.repo.read(&branch)?;
+    // A file that cannot be read must not stop the removal.
     let is_behind = matches!(MirrorState::read(&panel.0), Ok(Some(it)) if it.mirrored != latest);
     let warning = format!("The forge may lack the last landing. Push {short} there yourself.");
     Ok(is_behind.then_some(Note::Install(warning)))
