@@ -8,10 +8,18 @@ use git_quorum_core::id::Oid;
 
 use super::process::git::{GitCommand, parse_oid};
 use super::repository::has_head;
+use super::text::os_string;
 use super::{Repo, RepoError};
 
 /// What a rebase or a merge leaves in the git directory while it may hold stashed changes.
 pub(super) const IN_PROGRESS: [&str; 3] = ["rebase-merge", "rebase-apply", "MERGE_HEAD"];
+
+/// A working tree, as Git lists it.
+pub(super) struct ListedTree {
+    pub top: PathBuf,
+    /// The full name of its branch. `None` if `HEAD` is detached.
+    pub branch: Option<String>,
+}
 
 impl Repo {
     /// Returns the short name of a remote's default branch. Returns `None` if it is not known here.
@@ -39,12 +47,25 @@ impl Repo {
 
     /// Returns the top directories of all working trees, also of deleted ones.
     pub fn working_tree_paths(&self) -> Result<Vec<PathBuf>, RepoError> {
+        let trees = self.listed_trees()?.into_iter();
+        Ok(trees.map(|tree| tree.top).collect())
+    }
+
+    /// Asks Git for all working trees. The main one comes first, even if it is bare.
+    pub(super) fn listed_trees(&self) -> Result<Vec<ListedTree>, RepoError> {
         let list = self.git("worktree").args(["list", "--porcelain", "-z"]);
-        let text = list.run()?.text();
-        let paths = text
-            .split('\0')
-            .filter_map(|it| it.strip_prefix("worktree "));
-        Ok(paths.map(PathBuf::from).collect())
+        let mut trees = Vec::new();
+        for field in list.run()?.stdout.split(|byte| *byte == 0) {
+            if let Some(top) = field.strip_prefix(b"worktree ") {
+                let top = os_string(top).into();
+                trees.push(ListedTree { top, branch: None });
+            } else if let Some(branch) = field.strip_prefix(b"branch ")
+                && let Some(tree) = trees.last_mut()
+            {
+                tree.branch = Some(String::from_utf8_lossy(branch).into_owned());
+            }
+        }
+        Ok(trees)
     }
 
     /// Returns whether `directory` is the top of a working tree.

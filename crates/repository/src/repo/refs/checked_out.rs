@@ -23,19 +23,27 @@ impl Repo {
 
     /// The same, with each working tree of a branch that several have.
     pub(in crate::repo) fn checkouts(&self) -> Result<Vec<(String, PathBuf)>, RepoError> {
-        let mut found = Vec::new();
-        for git_dir in self.worktrees()? {
-            let is_main = git_dir == self.common_dir;
-            if is_main && self.is_main_bare()? {
-                continue;
-            }
-            let top = self.top_of(&git_dir);
-            let head = self.head_of(&git_dir)?;
-            for branch in head.into_iter().chain(branches_to_return_to(&git_dir)) {
-                found.push((branch, top.clone()));
+        let mut git_dirs = self.worktrees()?;
+        let is_main_bare = self.is_main_bare()?;
+        git_dirs.retain(|git_dir| !is_main_bare || *git_dir != self.common_dir);
+        let mut found = match self.heads_from_files(&git_dirs) {
+            Some(heads) => heads,
+            // One process answers for all working trees, of which agents leave dozens.
+            None => self
+                .listed_trees()?
+                .into_iter()
+                .skip(usize::from(is_main_bare))
+                .filter_map(|tree| Some((tree.branch?, tree.top)))
+                .collect(),
+        };
+        for git_dir in &git_dirs {
+            for branch in branches_to_return_to(git_dir) {
+                let checkout = (branch, self.top_of(git_dir));
+                if !found.contains(&checkout) {
+                    found.push(checkout);
+                }
             }
         }
-        found.dedup();
         Ok(found)
     }
 
@@ -72,21 +80,24 @@ impl Repo {
         }
     }
 
-    fn head_of(&self, git_dir: &Path) -> Result<Option<String>, RepoError> {
-        // Git also takes a HEAD that it cannot read for one that holds no branch.
-        let text = fs::read_to_string(git_dir.join("HEAD")).unwrap_or_default();
-        let branch = text.strip_prefix("ref:").map(str::trim);
-        // After a renaming, the old name may be a symbolic ref to the new one.
-        let own_file = branch.and_then(|it| fs::read(self.common_dir.join(it)).ok());
-        if branch != Some(NOT_A_BRANCH) && !own_file.is_some_and(|it| it.starts_with(b"ref:")) {
-            return Ok(branch.map(str::to_owned));
+    /// Returns the branch and the top of each working tree that is on a branch. Returns `None` if only
+    /// Git can tell one of them.
+    fn heads_from_files(&self, git_dirs: &[PathBuf]) -> Option<Vec<(String, PathBuf)>> {
+        let mut heads = Vec::new();
+        for git_dir in git_dirs {
+            // Git also takes a HEAD that it cannot read for one that holds no branch.
+            let text = fs::read_to_string(git_dir.join("HEAD")).unwrap_or_default();
+            let Some(branch) = text.strip_prefix("ref:").map(str::trim) else {
+                continue;
+            };
+            // After a renaming, the old name may be a symbolic ref to the new one.
+            let own_file = fs::read(self.common_dir.join(branch)).unwrap_or_default();
+            if branch == NOT_A_BRANCH || own_file.starts_with(b"ref:") {
+                return None;
+            }
+            heads.push((branch.to_owned(), self.top_of(git_dir)));
         }
-        let worktree = Repo {
-            own_dir: git_dir.to_owned(),
-            work_dir: git_dir.to_owned(),
-            ..self.clone()
-        };
-        worktree.head()
+        Some(heads)
     }
 }
 
@@ -145,5 +156,29 @@ mod tests {
 
         let bare = sandbox.bare("bare");
         assert!(bare.checked_out().unwrap().is_empty());
+    }
+
+    #[test]
+    fn git_names_the_branches_if_one_head_leads_through_a_symbolic_ref() {
+        let sandbox = Sandbox::new();
+        let bare = sandbox.bare("bare");
+        let commit = sandbox.commit_text(&bare, &[], &[("f", "1")]).to_string();
+        let git = |args: &[&str]| sandbox.git(bare.git_dir(), args);
+        git(&["update-ref", "HEAD", &commit]);
+        git(&["worktree", "add", "-q", "--detach", "../detached"]);
+        git(&["worktree", "add", "-q", "-b", "plain", "../plain"]);
+        git(&["worktree", "add", "-q", "-b", "old", "../renamed"]);
+        git(&["branch", "new"]);
+        git(&["symbolic-ref", "refs/heads/old", "refs/heads/new"]);
+
+        let top = |name: &str| sandbox.path().join(name).canonicalize().unwrap();
+        let expected = CheckedOut::from([
+            ("refs/heads/new".to_owned(), top("renamed")),
+            ("refs/heads/plain".to_owned(), top("plain")),
+        ]);
+        let linked = Repo::discover_with(&top("plain"), sandbox.env()).unwrap();
+        for repo in [&bare, &linked] {
+            assert_eq!(repo.checked_out().unwrap(), expected);
+        }
     }
 }
