@@ -45,6 +45,25 @@ fn a_watcher_outlasts_a_server_that_refuses_pushes_and_status_says_so() {
     assert!(!bob.run(&["status"]).err.contains("keeps trying"));
 }
 
+#[test]
+fn a_new_watcher_is_not_blamed_for_the_failure_of_the_last_one() {
+    let [app, _, bob] = team(&[]);
+    app.git(&["config", "remote.origin.uploadpack", "false"]);
+    let failing = Watcher::start(&bob, &[]);
+    failing.wait_for("failed, and is tried again");
+    assert!(bob.run(&["status"]).err.contains("keeps trying"));
+    drop(failing);
+
+    // The server keeps the new watcher in its first sync.
+    let asked = app.world.path("asked");
+    let serve = format!("touch '{}'; cat >/dev/null; :", asked.display());
+    app.git(&["config", "remote.origin.uploadpack", &serve]);
+    let watcher = Watcher::start(&bob, &[]);
+    soon(|| asked.exists(), || watcher.output());
+    let said = bob.run(&["status"]).err;
+    assert!(!said.contains("keeps trying"), "{said}");
+}
+
 /// Returns the members of a team without a server. The second one's Git cannot read `main` while the
 /// file `~/broken` exists, and adds a line to `~/attempts` at each attempt.
 fn team_with_a_breakable_branch() -> [Seat; 2] {
@@ -67,13 +86,16 @@ fn team_with_a_breakable_branch() -> [Seat; 2] {
 /// Proposes while the watcher cannot read the branch, and then repairs it.
 fn assert_one_failure_and_no_lost_event(start: impl FnOnce(&Seat) -> Watcher) {
     let [alice, bob] = team_with_a_breakable_branch();
-    // The first tick replaces this report. Without a proposal, it does not read the branch.
-    let report = "../app/.git/quorum/watch-bob.json";
-    alice.works(&format!(r#"echo '{{"failure":"old"}}' >{report}"#));
     alice.works("touch ~/broken ~/attempts");
     let watcher = start(&bob);
     let wait_until = |line: &str| soon(|| alice.sh(line).code == 0, || watcher.output());
-    wait_until(&format!("! grep -q old {report}"));
+    // A watcher replaces this report at its start, and then in each tick. Without a proposal, a tick does
+    // not read the branch.
+    let report = "../app/.git/quorum/watch-bob.json";
+    for _ in 0..2 {
+        alice.works(&format!(r#"echo '{{"failure":"old"}}' >{report}"#));
+        wait_until(&format!("! grep -q old {report}"));
+    }
 
     alice.commit("one", "text");
     alice.ok(&["propose"]);
@@ -315,14 +337,19 @@ fn one_member_lands_a_decision_at_once_and_the_other_one_after_that_turn() {
     for seat in [&alice, &bob, &alice, &bob] {
         seat.sync();
     }
-    // A watcher replaces this report after its first tick, so the hook sees in which tick it pushes.
+    // The first fetch of a watcher plants a report, which the end of that tick replaces. So the hook sees
+    // in which tick the watcher pushes.
     let hook = "grep -q refs/heads/main || exit 0\n\
                 cat ../*/.git/quorum/watch-*.json | grep -c old >>~/attempts; exit 1";
     app.world.script("server.git/hooks/pre-receive", hook);
     let mut first_ticks = [("alice", &alice), ("bob", &bob)].map(|(name, seat)| {
-        seat.works(&format!(
-            r#"echo '{{"failure":"old"}}' >.git/quorum/watch-{name}.json; : >~/attempts"#
-        ));
+        seat.works(r#"echo '{"failure":"old"}' >~/report; : >~/attempts"#);
+        let report = seat.dir.join(format!(".git/quorum/watch-{name}.json"));
+        let serve = format!(
+            "mv ~/report '{}' 2>/dev/null; git upload-pack",
+            report.display()
+        );
+        seat.git(&["config", "remote.origin.uploadpack", &serve]);
         Watcher::start(seat, &[]).wait_for("refused the push");
         seat.works("head -n 1 ~/attempts")
     });

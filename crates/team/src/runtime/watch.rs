@@ -188,6 +188,8 @@ pub fn watch_in_full(
     }
     let mut marks = Vec::new();
     if !once {
+        // With the mark, the report of the last watcher would pass for that of this one.
+        WatchReport::default().publish(repo, signer.as_ref());
         let mark = |mark| mark_watching(repo, signer.as_ref(), mark);
         marks.extend(mark(Mark::Runs));
         // With `--local` or `--remote`, it might not sync with the default remote.
