@@ -121,6 +121,35 @@ fn a_moved_clone_and_a_second_clone_find_the_same_panel() {
 }
 
 #[test]
+fn a_panel_is_removed_although_its_branch_moves_after_the_last_fetch() {
+    let mut solo = Solo::new();
+    solo.lands("one");
+    solo.app.ok(&["stop"]);
+    solo.app.git(&["switch", "-q", "main"]);
+    let landed = solo.main();
+    let home = solo.panel().join("repo.git");
+    let commit = ["commit-tree", "-p", "main", "-m", "Late", "main^{tree}"];
+    let late = solo.world.git(&home, &commit);
+    // This Git stands in for a service that lands a change just after the clone has fetched the branch.
+    let git = format!(
+        r#"PATH=${{PATH#*:}}
+        case "$*" in *fetch*--stdin*)
+            tee ~/refspecs | git "$@" || exit
+            grep -qx refs/heads/main ~/refspecs || exit 0
+            touch ~/moved
+            exec git --git-dir='{}' -c core.hooksPath=/dev/null update-ref refs/heads/main {late}
+        esac
+        exec git "$@""#,
+        home.display()
+    );
+    solo.install("late", "git", &git);
+    solo.app
+        .ok(&["stop", "--remove", "--owner-key", &solo.owner_key]);
+    solo.works("test -e ~/moved");
+    assert_eq!(solo.app.git(&["rev-parse", "main"]), landed);
+}
+
+#[test]
 fn five_repositories_share_one_process_which_a_new_program_replaces() {
     let first = Solo::new();
     let process = first.address()["process"].clone();
