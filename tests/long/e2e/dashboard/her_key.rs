@@ -2,7 +2,7 @@
 
 use git_quorum_forge::testing::Gitea;
 use serde_json::json;
-use testutils::fixtures::team::{app, soon};
+use testutils::fixtures::team::{app, has_instructions, soon};
 use testutils::session::page;
 use testutils::world::{Seat, World, id};
 
@@ -44,7 +44,7 @@ fn follow(app: &Seat) {
     choose_passphrase(&mut terminal);
     terminal.until("The team is ready.");
     assert_eq!(terminal.status(), 0);
-    soon(|| app.dir.join("AGENTS.md").exists(), String::new);
+    soon(|| has_instructions(app), String::new);
     app.works("git worktree add -q --detach ../app-coder main");
     land_a_change(app, app);
 }

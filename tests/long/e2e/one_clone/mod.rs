@@ -13,7 +13,7 @@ mod whole_reviews;
 use serde_json::Value;
 use testutils::fixtures::confinement::by_default;
 use testutils::fixtures::panel::write;
-use testutils::fixtures::team::{app, app_after, has_landed, soon, watch_until};
+use testutils::fixtures::team::{app, app_after, has_instructions, has_landed, soon, watch_until};
 use testutils::world::{Run, Seat, id};
 
 const WAIT: [&str; 4] = ["propose", "--wait", "--timeout", "0"];
@@ -32,7 +32,7 @@ impl OneClone {
                 "git config quorum.runner env && \
                  git quorum team new --yes --no-passphrase --approver ann --check 'test ! -e broken'",
             );
-            soon(|| her.dir.join("AGENTS.md").exists(), String::new);
+            soon(|| has_instructions(her), String::new);
             her.works("git quorum stop");
         });
         Self { her }
@@ -49,7 +49,7 @@ impl OneClone {
              git push -q origin HEAD:main && \
              git quorum team new --yes --no-passphrase --approver ann {options} 2>&1"
         ));
-        soon(|| her.dir.join("AGENTS.md").exists(), || said.clone());
+        soon(|| has_instructions(&her), || said.clone());
         her.works("git quorum stop");
         (Self { her }, said)
     }

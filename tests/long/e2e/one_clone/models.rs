@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::Value;
 use testutils::fixtures::solo::REVIEWER;
-use testutils::fixtures::team::{app, has_landed, soon};
+use testutils::fixtures::team::{app, has_instructions, has_landed, soon};
 use testutils::world::Seat;
 
 use super::{OneClone, offer, printed};
@@ -41,7 +41,7 @@ impl ModelTeam {
     fn after(options: &str) -> Self {
         let her = project();
         her.works(&format!("{NEW} {options}"));
-        soon(|| her.dir.join("AGENTS.md").exists(), String::new);
+        soon(|| has_instructions(&her), String::new);
         let team = OneClone { her: her.clone() };
         Self { team, her }
     }

@@ -1,7 +1,7 @@
 //! Changes of trusted paths land without her, and all others still come to her.
 
 use serde_json::{Value, json};
-use testutils::fixtures::team::{app, has_landed, soon, watch_until};
+use testutils::fixtures::team::{app, has_instructions, has_landed, soon, watch_until};
 use testutils::world::{Seat, id};
 
 use super::models::ModelTeam;
@@ -341,7 +341,7 @@ fn one_command_upgrades_an_older_ledger_and_trusts_and_open_changes_go_on() {
         "git config quorum.runner env && \
          git quorum team new --yes --no-passphrase --approver ann --check true --format 5",
     );
-    soon(|| her.dir.join("AGENTS.md").exists(), String::new);
+    soon(|| has_instructions(&her), String::new);
     let team = OneClone { her };
     let (_, files) = offer(&team, "files", FILES);
     team.ann(&["approve", &files]);

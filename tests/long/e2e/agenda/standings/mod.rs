@@ -7,7 +7,7 @@ mod promises;
 use serde_json::Value;
 use testutils::fixtures::dashboard::client::text;
 use testutils::fixtures::dashboard::dashboard;
-use testutils::fixtures::team::{app, soon};
+use testutils::fixtures::team::{app, has_instructions, soon};
 use testutils::world::{Seat, id};
 
 use office::{Office, Person, SetUp, turns};
@@ -192,10 +192,7 @@ fn her_edit_in_the_way_of_a_landing_is_her_turn_and_stops_the_agent() {
     her.commit("numbers", "1\n2\n3\n4\n5\n");
     let _stop = crate::e2e::watchers::Stop(&her);
     her.works("git quorum team new --yes --no-passphrase --approver ann --check true");
-    soon(
-        || her.dir.join("AGENTS.md").exists(),
-        || her.works("git quorum status"),
-    );
+    soon(|| has_instructions(&her), || her.works("git quorum status"));
     her.works("echo typed >>numbers && git worktree add -q -b one ../one main");
     let agent = her.at(her.world.path("one"));
     agent.commit("numbers", "one\n2\n3\n4\n5\n");

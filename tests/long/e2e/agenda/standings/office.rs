@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde_json::Value;
 use testutils::fixtures::solo::{REVIEWER, Solo};
-use testutils::fixtures::team::{app, soon};
+use testutils::fixtures::team::{app, has_instructions, soon};
 use testutils::world::{Seat, id};
 
 const CHECK: &str = "--check 'test ! -e broken'";
@@ -113,7 +113,7 @@ impl Office {
         self.machine.works(&format!(
             "git quorum team new --yes --no-passphrase --approver ann {CHECK} {options}"
         ));
-        self.await_that(|| self.machine.dir.join("AGENTS.md").exists());
+        self.await_that(|| has_instructions(&self.machine));
         self.machine
             .works("git quorum team watch --background --interval 1");
         self.add_person("ann", self.machine.clone());
