@@ -2,7 +2,7 @@
 
 use testutils::fixtures::confinement::by_default;
 use testutils::fixtures::team::{app, watch_until};
-use testutils::world::Seat;
+use testutils::world::{Seat, find_program};
 
 use super::dashboard::terminal::Terminal;
 use super::watchers::{approved_change, team};
@@ -56,7 +56,13 @@ fn no_variable_leads_an_unconfined_test_into_a_working_tree() {
 fn no_command_is_proposed_whose_program_only_her_clone_has() {
     let app = project("echo '[testenv]' >tox.ini && touch pytest.ini && mkdir bin");
     app.world.script(app.dir.join("bin/tox"), "true");
-    let path = format!("{}/bin:/usr/bin:/bin", app.dir.display());
+    // The system's Git may not know the format of the clone.
+    let git = find_program("git", &app.world.path_with_program());
+    let path = format!(
+        "{}/bin:{}:/usr/bin:/bin",
+        app.dir.display(),
+        git.parent().unwrap().display()
+    );
     let program = std::path::Path::new(testutils::program()).parent().unwrap();
     let told = app.works(&format!("PATH={}:{path} {NEW}", program.display()));
     assert!(told.contains("python -m pytest"), "{told}");

@@ -85,6 +85,8 @@ fn only_she_changes_the_runner_also_after_a_move_and_an_older_record_is_refused(
         .her
         .works("git quorum team watch --background --accept-settings && git quorum stop");
     assert!(said.contains("ann runs in a terminal"), "{said}");
+    // A newer Git has the old path of the hooks in its settings, and the watcher had no time to repair it.
+    team.her.works("git quorum install");
     assert_eq!(runners_of_change(&team, "one", &names), ["first"]);
 
     let shown = confirm(&team, "");
