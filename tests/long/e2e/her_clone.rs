@@ -260,6 +260,8 @@ fn a_landing_during_propose_is_no_move_that_nobody_decided() {
             return;
         }
         fs::remove_dir_all(&pause).unwrap();
+        // Otherwise each later landing would renew and test this change too.
+        agent.ok(&["withdraw", &id(&agent.ok(&["propose"]))]);
     }
 }
 

@@ -156,6 +156,8 @@ fn a_dispute_goes_to_her_and_her_approval_is_enough() {
     assert_eq!(agent.run(&["propose", "--wait"]).code, 9);
     assert!(office.comes_to_her(&change).contains("disputes"));
     office.lands(&change);
+    // Her branch follows the server's, and `why` reads hers.
+    office.until(|| office.her.sh("git cat-file -e HEAD:code").code == 0);
     let why = office.her.run(&["why", "code"]).out;
     assert!(
         why.contains("Known defect") && !why.contains("nobody has answered"),
